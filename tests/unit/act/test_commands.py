@@ -1,4 +1,4 @@
-"""What operators ask for is answered in the store, carried out or refused, with a named result."""
+"""Operator requests are carried out or refused, and their named result is written to the store."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -78,7 +78,7 @@ def unread(stage: Stage) -> None:
 
 
 def unchanged(stage: Stage) -> None:
-    """Nothing is wrong with the stage; the request is."""
+    """Leave the stage as it is; the request itself is invalid."""
 
 
 @pytest.mark.parametrize(
@@ -204,7 +204,7 @@ async def test_pool_without_a_target_does_not_block_other_failovers(tmp_path: Pa
     assert "Not started for mac: mac has no scale set in 'us-east'" in answer.answer
 
 
-async def test_a_proposal_of_a_pool_that_has_left_is_refused(stage: Stage) -> None:
+async def test_proposal_of_a_removed_pool_is_refused(stage: Stage) -> None:
     process = stage.process()
     await process.store.save_proposal(Proposal("p-1", "gone", (EU,), (US,), "RunnersPending", "", NOW, NOW + 900))
     await process.store.close()
@@ -233,7 +233,7 @@ async def test_a_denied_proposal_stays_denied(tmp_path: Path) -> None:
     await process.store.close()
 
 
-async def test_state_of_the_pool_is_what_was_asked_for(stage: Stage) -> None:
+async def test_switchover_stores_the_requested_pool_state(stage: Stage) -> None:
     await ask(stage, Verb.SWITCHOVER, "linux", {"to": US})
     process = stage.process()
     state = (await process.store.pools())["linux"]
@@ -243,7 +243,7 @@ async def test_state_of_the_pool_is_what_was_asked_for(stage: Stage) -> None:
 
 @pytest.mark.parametrize("phase", [Phase.ROLLING_BACK, Phase.STABLE])
 async def test_undo_of_a_switch_that_is_already_ending_does_not_crash(stage: Stage, phase: Phase) -> None:
-    """The leader may have crashed between turning the switch, or its last step, and the answer to the operator."""
+    """The leader may have crashed after reversing the switch, or after its last step, before answering the operator."""
     process = stage.process()
     intent = await process.starter.begin(await stage.wanted(process), PLANNED)
     done = tuple(StepRecord(step.name, NOW, "", ()) for step in intent.steps) if phase is Phase.STABLE else ()
@@ -285,7 +285,7 @@ async def test_invalid_request_is_refused_and_the_next_one_is_served(name: str, 
 
 @pytest.mark.parametrize("verb", [Verb.SWITCHOVER, Verb.DRAIN])
 async def test_whole_region_moves_despite_a_crash_between_two_pools(verb: Verb, tmp_path: Path) -> None:
-    """The first pool's switch was written down, and the process that knew of the second one is gone."""
+    """The first pool's switch was stored, and the process crashed before it stored the second."""
     there, here = gate("gpu-eu"), gate("gpu-us")
     gates = {ref: image(ref, WEB, CANARY) for ref in (SOURCE, there)} | {
         ref: image(ref, CANARY) for ref in (TARGET, here)

@@ -1,4 +1,4 @@
-"""Every kind of switch by every course: killed anywhere it ends as it would have, and only by rows of the table."""
+"""Every kind and course of switch: after a crash at any point it ends the same, using only transitions of the table."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -36,7 +36,7 @@ def images(stage: Stage) -> dict[str, tuple[object, ...]]:
 
 
 @pytest.mark.parametrize("name", CASES)
-async def test_killed_anywhere_it_ends_as_it_would_have(name: str, tmp_path: Path) -> None:
+async def test_switch_has_the_same_outcome_after_a_crash_at_any_point(name: str, tmp_path: Path) -> None:
     case = CASES[name]
     whole = await prepared(case, tmp_path / "whole.db")
     fuse = Fuse()
@@ -65,7 +65,7 @@ async def test_killed_anywhere_it_ends_as_it_would_have(name: str, tmp_path: Pat
 
 
 def assert_one_open(case: Case, stage: Stage) -> None:
-    """After every write that landed, some gate lets jobs in, and the canary is let in everywhere."""
+    """Assert that after every applied write some gate is open, and the canary has access everywhere."""
     for _, _, after in stage.groups.landed:
         serving = [ref for ref, one in after.items() if WEB in one.repositories]
         assert serving or case.both_shut
@@ -73,7 +73,7 @@ def assert_one_open(case: Case, stage: Stage) -> None:
         assert all(CANARY in one.repositories for one in after.values())
 
 
-async def test_a_drill_never_shuts_the_active_gate_and_leaves_no_trace(tmp_path: Path) -> None:
+async def test_drill_never_closes_the_active_gate_and_leaves_no_trace(tmp_path: Path) -> None:
     stage = await prepared(CASES["drill"], tmp_path / "state.db")
     before = images(stage)
     process = stage.process()
@@ -85,7 +85,7 @@ async def test_a_drill_never_shuts_the_active_gate_and_leaves_no_trace(tmp_path:
     assert (found.open, found.drilled_at, found.drill_passed_at) == ((EU,), drill.finished_at, drill.finished_at)
 
 
-async def test_a_drill_without_a_job_is_incomplete_and_shut_again(tmp_path: Path) -> None:
+async def test_drill_without_a_job_is_incomplete_and_closes_the_standby_again(tmp_path: Path) -> None:
     stage = await prepared(CASES["drill"], tmp_path / "state.db")
     before = images(stage)
     intent = await stopped_in(CASES["drill"], stage, Phase.VERIFYING)
@@ -109,7 +109,7 @@ ONE_EACH = ("switchover", "fence-first", "drain", "resume", "drill")
 
 
 async def reached(case: Case, path: Path, phase: Phase, moves: Moves) -> tuple[Stage, Intent]:
-    """A fresh stage on which the case stands in a phase."""
+    """Return a fresh stage on which the case has reached a phase."""
     stage = await prepared(case, path, moves)
     if phase is Phase.NEEDS_HUMAN:
         stage, intent = await reached(case, path, Phase.SHUTTING, moves)
@@ -128,7 +128,7 @@ async def reached(case: Case, path: Path, phase: Phase, moves: Moves) -> tuple[S
 
 
 async def taken_back(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
-    """A person takes it back, GitHub refuses that at first, and then lets it be."""
+    """An operator rolls the switch back; GitHub refuses at first, then accepts."""
     stage, intent = await reached(case, path, phase, moves)
     process = stage.process()
     turned = await process.executor.take_back(intent, "bob")
@@ -152,7 +152,7 @@ async def superseded(case: Case, path: Path, phase: Phase, moves: Moves) -> None
 
 
 async def refused(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
-    """GitHub refuses the next write, and thinks better of it later."""
+    """GitHub refuses the next write, and accepts it later."""
     stage, intent = await reached(case, path, phase, moves)
     stage.groups.refuse = {"arc-eu": Permanent("422"), "arc-us": Permanent("422")}
     turned = await carry(stage, intent)
@@ -163,7 +163,7 @@ async def refused(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
 
 
 async def shut_again(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
-    """A user shuts what was opened, before the source is shut or while its proof is waited for."""
+    """A user closes the opened gate, before the source is closed or during verification."""
     stage, intent = await reached(case, path, phase, moves)
     opened = next(step for step in intent.steps if step.action is StepAction.OPEN)
     stage.groups.images[opened.gate] = image(opened.gate, CANARY)
@@ -187,7 +187,7 @@ async def expired(case: Case, path: Path, moves: Moves) -> None:
 
 
 async def taken_in_hand(case: Case, path: Path, moves: Moves) -> None:
-    """A person begins it on a pool that was waiting for one."""
+    """An operator starts the switch on a pool that needs an operator."""
     stage = await prepared(case, path, moves)
     process = stage.process()
     found = (await process.store.pools())["linux"]
@@ -197,7 +197,7 @@ async def taken_in_hand(case: Case, path: Path, moves: Moves) -> None:
 
 
 async def everything(case: Case, path: Path, moves: Moves) -> None:
-    """Whatever may come between, in every phase of a case."""
+    """Run every possible interruption in every phase of a case."""
     await taken_in_hand(case, path, moves)
     phases = PHASES[case.course]
     if Phase.VERIFYING in phases:
@@ -221,7 +221,7 @@ async def everything(case: Case, path: Path, moves: Moves) -> None:
 
 
 async def test_executor_uses_every_transition_of_the_table_and_no_other(tmp_path: Path) -> None:
-    """What is stored between begin and end is exactly what the table of phases has for switches that run."""
+    """The transitions stored between begin and end are exactly those in the table of phases for running switches."""
     moves = Moves()
     for case in CASES.values():
         stage = await prepared(case, tmp_path, moves)
@@ -240,7 +240,7 @@ async def test_executor_uses_every_transition_of_the_table_and_no_other(tmp_path
     assert moves.made <= allowed
     stood = {(phase, course) for _, phase, course in moves.made} | {(Phase.NEEDS_HUMAN, course) for course in Course}
     at_rest = {(Phase.NEEDS_HUMAN, Phase.STABLE)}
-    """A fence that is lifted moves a pool that waits for a person, and belongs to no switch."""
+    """Lifting a fence changes the phase of a pool that needs an operator, outside of any switch."""
     running = {row for row in allowed if row[0] in RUNNING and (row[0], row[2]) in stood and row[:2] not in at_rest}
     unseen = {row for row in running - moves.made if row[:2] != (Phase.NEEDS_HUMAN, Phase.ROLLING_BACK)}
     assert unseen == set()
@@ -281,7 +281,7 @@ async def test_kill_switch_stops_a_running_switch_of_daemon_or_operator(tmp_path
     assert (await carry(stage, intent)).outcome is Outcome.DONE
 
 
-async def test_each_pool_behind_an_opened_gate_has_to_be_proven(tmp_path: Path) -> None:
+async def test_each_pool_behind_an_opened_gate_has_to_be_verified(tmp_path: Path) -> None:
     stage = Stage(tmp_path / "state.db", Scene(pools=(pool(), pool("gpu"))))
     await stage.adopt()
     process = stage.process()

@@ -1,4 +1,4 @@
-"""Between switches: a fence that a user opens is shut again, what a late request of ours has shut is opened again."""
+"""Between switches: a fence that a user opens is closed again, and a gate that our late request closed is reopened."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -49,14 +49,14 @@ async def enforce(stage: Stage) -> PoolState:
     return state
 
 
-async def test_a_broken_fence_is_shut_again_and_counted(stage: Stage) -> None:
+async def test_broken_fence_is_closed_again_and_counted(stage: Stage) -> None:
     state = await enforce(stage)
     assert stage.groups.images[SOURCE].repositories == (CANARY,)
     assert (state.reverts, state.epoch, state.phase) == (1, 1, Phase.STABLE)
 
 
-async def test_a_fence_is_left_open_when_all_gates_were_put_back_at_once(stage: Stage) -> None:
-    """The last reading still has the target open; GitHub has not."""
+async def test_fence_is_left_open_when_all_gates_were_reverted_at_once(stage: Stage) -> None:
+    """The last reading still shows the target open, but it is closed on GitHub."""
     stage.groups.images[TARGET] = image(TARGET, CANARY)
     state = await enforce(stage)
     assert (stage.groups.landed, state.reverts) == ([], 0)
@@ -108,7 +108,7 @@ def test_fence_is_not_enforced_while_automation_is_blocked() -> None:
 
 
 def test_fenced_gate_that_another_pool_needs_stays_open() -> None:
-    """A user opened the gate for a pool of another cluster, for which nothing open is desired."""
+    """A user opened the gate for a pool of another cluster, whose desired state has no open member."""
     found, _ = scene()
     builds = pool("builds", Policy(), groups=("arc-eu",), clusters=(AP,))
     states = {"linux": found.states["linux"], "builds": PoolState("builds", 1, ())}
@@ -121,7 +121,7 @@ def test_fenced_gate_that_another_pool_needs_stays_open() -> None:
 
 
 @pytest.mark.parametrize("other", [GateState.SHUT, GateState.UNKNOWN, GateState.PARTIAL])
-def test_the_last_open_gate_is_never_shut(other: GateState) -> None:
+def test_last_open_gate_is_never_closed(other: GateState) -> None:
     found, situation = scene()
     found.gates[f"linux@{US}"] = other
     assert broken(found.fleet, situation, found.assessment, NOW) == ()
@@ -179,7 +179,7 @@ async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: 
 
 
 def taken_back(*, answered: bool = False, **changes: object) -> tuple[Scene, Situation]:
-    """A switch to us-east that was taken back, and eu-west's gate, which serves again, is found shut."""
+    """A switch to us-east was rolled back, and the gate of eu-west, which is active again, is found closed."""
     base = plan.build(
         "s-1", fleet(), {"linux": PoolState("linux", 0, (EU,))}, Move(("linux",), (EU,), (US,), (TARGET,), (SOURCE,)),
         AUTOMATIC, Access(Visibility.SELECTED, (WEB,)), (), NOW - 200,
@@ -247,7 +247,7 @@ async def test_fence_request_and_response_are_recorded(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("state", [GateState.OPEN, GateState.PARTIAL, GateState.UNKNOWN])
-def test_only_a_gate_that_is_shut_is_opened_again(state: GateState) -> None:
+def test_only_a_closed_gate_is_reopened(state: GateState) -> None:
     found, situation = taken_back()
     found.gates[f"linux@{EU}"] = state
     assert shut_late(found.fleet, situation, found.assessment, NOW) == ()
@@ -262,7 +262,7 @@ def test_fence_first_reopens_only_if_no_other_gate_is_open() -> None:
         assert shut_late(found.fleet, situation, found.assessment, NOW) == ()
 
 
-def test_a_gate_that_another_pool_is_not_served_behind_stays_shut() -> None:
+def test_gate_stays_closed_if_another_pool_is_not_active_behind_it() -> None:
     found, situation = taken_back()
     found.pools = (pool(), pool("gpu"))
     shared = replace(situation, pools={**situation.pools, "gpu": PoolState("gpu", 1, (US,))})

@@ -1,4 +1,4 @@
-"""Switches are carried out step by step, and a process killed anywhere is followed by one that goes on correctly."""
+"""Switches run step by step; after a crash at any point, the next process continues correctly."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -49,7 +49,7 @@ async def stored(stage: Stage) -> PoolState:
         await process.store.close()
 
 
-async def test_the_target_opens_before_the_source_shuts(stage: Stage) -> None:
+async def test_target_opens_before_the_source_closes(stage: Stage) -> None:
     await begin(stage)
     intent = await settle(stage)
     assert intent.outcome is Outcome.DONE
@@ -60,7 +60,7 @@ async def test_the_target_opens_before_the_source_shuts(stage: Stage) -> None:
     assert (state.epoch, state.open, state.fenced, state.intent) == (1, (US,), frozenset({EU}), "")
 
 
-async def test_fence_first_shuts_the_source_before_the_target_opens(tmp_path: Path) -> None:
+async def test_fence_first_closes_the_source_before_the_target_opens(tmp_path: Path) -> None:
     fenced = pool(policy=Policy(mode=Mode.AUTO, order=Order.FENCE_FIRST))
     stage = Stage(tmp_path / "state.db", Scene(pools=(fenced,)).fail())
     await stage.adopt()
@@ -102,7 +102,7 @@ async def test_daemon_downtime_does_not_count_towards_the_verification_timeout(s
 
 
 @pytest.mark.parametrize(("started", "proves"), [(NOW - 1, False), (NOW, True), (NOW + 1, True)])
-async def test_a_job_proves_the_target_from_the_second_on_in_which_its_gate_opened(
+async def test_job_verifies_the_target_from_the_second_in_which_its_gate_opened(
     stage: Stage, started: float, proves: bool
 ) -> None:
     """GitHub's ``started_at`` has whole seconds; the gate opens in the middle of one."""
@@ -130,7 +130,7 @@ async def number_of_calls(path: Path) -> int:
     return fuse.calls
 
 
-async def test_killed_anywhere_the_next_process_completes_the_switch(tmp_path: Path) -> None:
+async def test_next_process_completes_the_switch_after_a_crash_at_any_point(tmp_path: Path) -> None:
     calls = await number_of_calls(tmp_path / "count.db")
     assert calls > 15
     for at in range(1, calls + 1):
@@ -146,7 +146,7 @@ async def test_killed_anywhere_the_next_process_completes_the_switch(tmp_path: P
 
 
 async def resume(stage: Stage) -> None:
-    """What the next process does: carry on what was begun; begin it if it was not."""
+    """Act as the next process: continue the switch, or begin it if it had not begun."""
     process = stage.process()
     state = (await process.store.pools())["linux"]
     running = await process.store.running()
@@ -164,7 +164,7 @@ async def resume(stage: Stage) -> None:
 
 
 def assert_safe(stage: Stage) -> None:
-    """After every write that landed: one gate is open, and nobody's repository was lost."""
+    """Assert that after every applied write one gate is open, and no repository lost its access."""
     for _, _, images in stage.groups.landed:
         after = Stage(stage.path)
         after.groups.images = dict(images)
@@ -230,7 +230,7 @@ async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: 
 
 
 async def test_former_leader_overwrites_nothing(stage: Stage) -> None:
-    """It slept between its reading and its write; meanwhile a user took the switch back at the new leader."""
+    """The leader stalled between its read and its write; meanwhile a user rolled the switch back on the new leader."""
     await begin(stage)
     asleep, awake = stage.process(), stage.process()
     (intent,) = await asleep.store.running()
@@ -272,7 +272,7 @@ async def test_two_switches_of_one_pool_conflict(stage: Stage) -> None:
     await process.store.close()
 
 
-async def test_a_pause_stops_an_automatic_switch_and_not_a_persons(tmp_path: Path) -> None:
+async def test_pause_stops_an_automatic_switch_but_not_an_operators(tmp_path: Path) -> None:
     for cause, landed in ((AUTOMATIC, 0), (PLANNED, 2)):
         other = Stage(tmp_path / f"{cause.by}.db")
         await other.adopt()
@@ -355,7 +355,7 @@ async def test_an_edit_between_the_two_readings_is_kept(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("what", ["epoch", "lease"])
-async def test_what_changes_between_two_readings_stops_the_request(stage: Stage, what: str) -> None:
+async def test_change_between_two_reads_stops_the_request(stage: Stage, what: str) -> None:
     """A check at the start alone is made stale by any delay; the last one is made right before the request leaves."""
     await begin(stage)
     process = stage.process()
@@ -378,7 +378,7 @@ async def test_what_changes_between_two_readings_stops_the_request(stage: Stage,
     assert (reads, stage.groups.landed) == (2, [])
 
 
-async def test_visibility_all_moves_as_visibility(tmp_path: Path) -> None:
+async def test_visibility_all_is_transferred_to_the_target(tmp_path: Path) -> None:
     stage = Stage(tmp_path / "state.db")
     stage.groups.images[SOURCE] = image(SOURCE, visibility=Visibility.ALL)
     await stage.adopt()
@@ -388,7 +388,7 @@ async def test_visibility_all_moves_as_visibility(tmp_path: Path) -> None:
     assert stage.groups.images[SOURCE].visibility is Visibility.SELECTED
 
 
-async def test_nothing_to_serve_is_refused(tmp_path: Path) -> None:
+async def test_switch_without_repositories_to_serve_is_refused(tmp_path: Path) -> None:
     stage = Stage(tmp_path / "state.db")
     stage.groups.images[SOURCE] = image(SOURCE, CANARY)
     await stage.adopt()
@@ -396,7 +396,7 @@ async def test_nothing_to_serve_is_refused(tmp_path: Path) -> None:
         await begin(stage)
 
 
-async def test_a_rehearsal_sends_nothing_and_shows_what_is_sent(stage: Stage) -> None:
+async def test_dry_run_sends_nothing_and_shows_the_requests(stage: Stage) -> None:
     process = stage.process()
     rehearsal = await process.starter.rehearse(await stage.wanted(process), PLANNED)
     await process.store.close()

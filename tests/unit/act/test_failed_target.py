@@ -1,4 +1,4 @@
-"""A switch that waits for its proof ends as soon as its target has visibly failed, and not before."""
+"""A switch in verification ends as soon as its target has visibly failed, and not before."""
 
 from dataclasses import replace
 

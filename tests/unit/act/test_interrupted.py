@@ -1,4 +1,4 @@
-"""A switch that was interrupted goes on while its reason and its gates hold; what operators did meanwhile is kept."""
+"""An interrupted switch resumes if its reason and gates still apply; changes by operators in the meantime are kept."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -18,7 +18,7 @@ A_DAY = 86_400.0
 
 
 async def half_done(path: Path, cause: Cause) -> tuple[Stage, Intent]:
-    """A switch whose target is open, and whose source is not shut yet, when its process ends."""
+    """A switch whose process exits after the target is opened and before the source is closed."""
     stage = await prepared(CASES["switchover"], path / "state.db")
     process = stage.process()
     intent = await process.starter.begin(await stage.wanted(process), cause)
@@ -29,7 +29,7 @@ async def half_done(path: Path, cause: Cause) -> tuple[Stage, Intent]:
 
 
 async def started_again(stage: Stage) -> tuple[Intent, PoolState, int]:
-    """The next process carries on what it finds. Returns the switch, the pool, and the number of requests sent."""
+    """Resume in a new process. Return the switch, the pool, and the number of requests sent."""
     before = len(stage.groups.landed)
     process = stage.process()
     (intent,) = await process.store.running()
@@ -48,7 +48,7 @@ async def test_switch_resumes_after_a_short_interruption(tmp_path: Path, cause: 
     assert (intent.outcome, state.open, serving(stage)) == (Outcome.DONE, (US,), {TARGET})
 
 
-async def test_a_process_that_does_not_know_the_pool_leaves_its_switch_to_others(tmp_path: Path) -> None:
+async def test_process_that_does_not_know_the_pool_leaves_its_switch_alone(tmp_path: Path) -> None:
     stage, _ = await half_done(tmp_path, PLANNED)
     known, stage.scene.pools = stage.scene.pools, (pool("another"),)
     intent, _, sent = await started_again(stage)
@@ -72,7 +72,7 @@ async def test_switch_of_an_unconfigured_pool_ends(tmp_path: Path, undone: bool)
     assert (intent.outcome, serving(stage)) == (Outcome.ABANDONED, {SOURCE, TARGET})
 
 
-async def test_an_operators_switch_lapses(tmp_path: Path) -> None:
+async def test_operators_interrupted_switch_expires(tmp_path: Path) -> None:
     stage, _ = await half_done(tmp_path, PLANNED)
     stage.clock.advance(A_DAY)
     intent, state, sent = await started_again(stage)
@@ -97,7 +97,7 @@ async def test_failover_resumes_only_while_its_source_is_failed(
 
 @pytest.mark.parametrize("away", [INTERRUPTED_AFTER + 1, A_DAY])
 @pytest.mark.parametrize("cause", [AUTOMATIC, PLANNED], ids=["automatic", "planned"])
-async def test_a_pool_that_was_put_back_by_hand_stays(tmp_path: Path, cause: Cause, away: float) -> None:
+async def test_pool_that_was_reverted_by_hand_is_left_alone(tmp_path: Path, cause: Cause, away: float) -> None:
     stage, _ = await half_done(tmp_path, cause)
     shut(stage, TARGET)
     stage.clock.advance(away)
@@ -107,7 +107,7 @@ async def test_a_pool_that_was_put_back_by_hand_stays(tmp_path: Path, cause: Cau
 
 
 async def test_manual_changes_under_the_kill_switch_are_kept(tmp_path: Path) -> None:
-    """The process goes on the whole time, and sees the target shut while it waits."""
+    """The process keeps running, and sees the target closed while it waits."""
     stage, intent = await half_done(tmp_path, PLANNED)
     process = stage.process()
     stage.stopped = "hands off"
@@ -148,7 +148,7 @@ async def test_a_later_pause_ends_an_operators_interrupted_switch(tmp_path: Path
 
 
 async def test_a_pool_without_an_open_gate_is_rolled_back(tmp_path: Path) -> None:
-    """With fence-first, the source is shut first: an old request is no reason to leave all gates shut."""
+    """With fence-first, the source is closed first: an expired request must not leave all gates closed."""
     stage = await prepared(CASES["fence-first"], tmp_path / "state.db")
     await stopped_in(CASES["fence-first"], stage, Phase.OPENING)
     assert serving(stage) == set()

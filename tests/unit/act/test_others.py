@@ -1,4 +1,4 @@
-"""Another user shuts a gate while a switch runs: we never shut the last one, and nothing ends as done that is not."""
+"""Another user closes a gate during a switch: we never close the last one, or report an unfinished switch as done."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def step(stage: Stage, intent: Intent, *, proven: bool = False) -> Intent:
-    """One step further, by a process that has just begun."""
+    """Advance one step in a newly started process."""
     stage.clock.advance(60)
     process = stage.process()
     after = await process.executor.advance(intent, seen(stage, proven=proven))
@@ -25,7 +25,7 @@ async def step(stage: Stage, intent: Intent, *, proven: bool = False) -> Intent:
     return after
 
 
-async def test_a_source_is_not_shut_once_its_target_was_shut_again(tmp_path: Path) -> None:
+async def test_source_is_not_closed_after_its_target_was_closed_again(tmp_path: Path) -> None:
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.SHUTTING)
     shut(stage, TARGET)
@@ -38,7 +38,7 @@ async def test_a_source_is_not_shut_once_its_target_was_shut_again(tmp_path: Pat
 
 
 async def test_partial_edit_by_another_user_is_kept(tmp_path: Path) -> None:
-    """What was shut, or put back as it was, is opened again; a repository that a user took out stays out."""
+    """A gate that was closed or reverted is reopened; a repository that a user removed stays removed."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.SHUTTING)
     stage.groups.images[TARGET] = image(TARGET, WEB, CANARY)
@@ -76,7 +76,7 @@ async def test_target_closed_during_verification_is_reopened(name: str, tmp_path
 
 
 async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Path) -> None:
-    """It was shut since it was looked at last: the operator is notified, and the finding tells the rest."""
+    """The target was closed after the last read: the operator is notified, and the finding has the details."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
     shut(stage, TARGET)
@@ -85,7 +85,7 @@ async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Pat
 
 
 async def drained(stage: Stage, *, force: bool) -> Intent:
-    """eu-west is to be drained; us-east, which serves too, is shut by a user before that begins."""
+    """Drain eu-west after a user has closed us-east, which was also active."""
     process = stage.process()
     situation = replace(stage.scene.with_states(), pools=await process.store.pools())
     member = stage.fleet.pools["linux"].member(EU)
@@ -101,13 +101,13 @@ async def drained(stage: Stage, *, force: bool) -> Intent:
 
 
 @pytest.mark.parametrize(("force", "outcome"), [(False, Outcome.ROLLED_BACK), (True, Outcome.DONE)])
-async def test_the_last_gate_is_drained_by_force_alone(force: bool, outcome: Outcome, tmp_path: Path) -> None:
+async def test_last_open_gate_is_drained_only_with_force(force: bool, outcome: Outcome, tmp_path: Path) -> None:
     stage = await prepared(CASES["drain"], tmp_path / "state.db")
     ended = await drained(stage, force=force)
     assert (ended.outcome, serving(stage)) == (outcome, set() if force else {SOURCE})
 
 
-async def test_a_drill_does_not_shut_its_standby_when_nothing_else_is_open(tmp_path: Path) -> None:
+async def test_drill_does_not_close_its_standby_when_nothing_else_is_open(tmp_path: Path) -> None:
     stage = await prepared(CASES["drill"], tmp_path / "state.db")
     intent = await stopped_in(CASES["drill"], stage, Phase.VERIFYING)
     shut(stage, SOURCE)
@@ -119,7 +119,7 @@ async def test_a_drill_does_not_shut_its_standby_when_nothing_else_is_open(tmp_p
 
 
 async def test_pause_never_leaves_both_gates_closed(tmp_path: Path) -> None:
-    """Fence first: once the source is shut, only the target's opening ends the gap."""
+    """Fence first: once the source is closed, only opening the target ends the gap."""
     stage = await prepared(CASES["fence-first"], tmp_path / "state.db")
     process = stage.process()
     intent = await process.starter.begin(await to_us(stage, process), AUTOMATIC)

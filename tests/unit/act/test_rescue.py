@@ -1,4 +1,4 @@
-"""A run that was cancelled to be rescued is run again, or told with the command that does it, whatever goes wrong."""
+"""A run that is cancelled for a rescue is always re-run, or reported with the command that re-runs it."""
 
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -23,7 +23,7 @@ MAX_AGE = 3600.0
 
 @dataclass
 class Runs:
-    """GitHub's runs, by id; ``fate`` is what becomes of the next request of a kind, and whether it lands.
+    """GitHub's runs, by id; ``fate`` is the outcome of the next request of a kind, and whether it takes effect.
 
     Attributes:
         at_work: runs whose job has had a runner.
@@ -84,7 +84,7 @@ def rescue(stage: Stage, process: Process, github: Runs) -> Rescue:
 
 
 async def turn(stage: Stage, github: Runs) -> Request:
-    """One cycle of a process that has just begun: it knows what the store holds."""
+    """Run one cycle in a newly started process, which knows only what is in the store."""
     stage.clock.advance(5)
     process = stage.process()
     request = await process.store.request("r-1")
@@ -145,7 +145,7 @@ async def test_run_that_succeeded_before_its_cancellation_is_not_run_twice(tmp_p
 
 
 async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path: Path) -> None:
-    """Its own status is no sign of that: it is queued while another of its jobs is."""
+    """The run's status doesn't show this: it is queued while any other of its jobs is queued."""
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued", 8: "queued"}, at_work={7})
     await begun(stage, github)
     request = await ended(stage, github)
@@ -183,7 +183,7 @@ async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
     assert (request.code, "it had already finished" in request.answer, github.sent) == ("incomplete", True, [])
 
 
-async def test_debt_ends_after_the_maximum_age_with_the_error_and_a_command(tmp_path: Path) -> None:
+async def test_pending_re_run_expires_after_the_maximum_age_with_the_error_and_a_command(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"rerun": (Permanent("422"), False)})
     await begun(stage, github)
     assert owed_runs([await turn(stage, github)])
@@ -193,7 +193,7 @@ async def test_debt_ends_after_the_maximum_age_with_the_error_and_a_command(tmp_
     assert "Last error: 422. To finish: gh run watch 7 -R acme/web && gh run rerun 7" in request.answer
 
 
-async def test_kill_switch_between_cancel_and_rerun_keeps_the_debt(tmp_path: Path) -> None:
+async def test_kill_switch_between_cancel_and_rerun_keeps_the_re_run_pending(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
     github.stubborn = set(github.status)
     await begun(stage, github)
@@ -247,7 +247,7 @@ async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sen
     assert ((await ended(stage, github)).code, github.sent) == ("ok", sent)
 
 
-async def test_cancelled_run_stored_with_the_details_of_an_older_version_is_owed_and_re_run(tmp_path: Path) -> None:
+async def test_cancelled_run_stored_with_the_details_of_an_older_version_is_re_run(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "cancelled"})
     details = (
         '[{"attempt": 1, "jobs": ["build"], "members": ["linux@eu-west"], "ended": false, "singly": false,'

@@ -1,4 +1,4 @@
-"""Which gates a switch that turns round has to bring back."""
+"""Which gates a rollback has to restore."""
 
 from dataclasses import replace
 

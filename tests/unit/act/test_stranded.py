@@ -1,4 +1,4 @@
-"""A search for stranded jobs that takes its time holds up no cycle."""
+"""A slow search for stranded jobs doesn't block a cycle."""
 
 import asyncio
 from pathlib import Path
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.anyio
 
 
 class Search:
-    """Finds nothing, or fails, once it is let."""
+    """A search that finds nothing, or fails, once ``let`` is set."""
 
     def __init__(self, error: Exception | None = None) -> None:
         self.let, self.asked, self.error = asyncio.Event(), 0, error
@@ -36,7 +36,7 @@ class Search:
 
 @pytest.fixture
 def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Asks again about one request, as each cycle does."""
+    """Ask again about one request, as each cycle does."""
     stage, none = Stage(tmp_path / "state.db"), SimpleNamespace()
     rescue = SimpleNamespace(open_requests=stage.process().store.open_requests)
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {})

@@ -1,4 +1,4 @@
-"""A healthy world has nothing to say; what is missing is named and never counted as bad."""
+"""A healthy fleet has no findings; missing data is reported and never counts as a failure."""
 
 from dataclasses import replace
 
@@ -50,7 +50,7 @@ def test_idle_scale_to_zero_is_healthy_for_hours() -> None:
         assert codes(seen) == set()
 
 
-def test_without_observations_the_daemon_is_blind_and_finds_no_fault() -> None:
+def test_without_observations_every_verdict_is_blind_and_there_are_no_findings() -> None:
     _, seen = assess(Memory(), Snapshot(START, observer()), fleet(), states(), START)
     assert codes(seen) == set()
     assert {verdict.health for verdict in seen.verdicts.values()} == {Health.BLIND}
@@ -59,7 +59,7 @@ def test_without_observations_the_daemon_is_blind_and_finds_no_fault() -> None:
 
 
 @pytest.mark.parametrize("part", ["scale_sets", "listeners", "listener_pods", "runner_sets"])
-def test_a_part_that_was_not_read_is_named_and_keeps_the_held_health(part: str) -> None:
+def test_unread_part_is_named_and_keeps_the_confirmed_health(part: str) -> None:
     daemon = Daemon()
     daemon.walk(snapshot(START))
     at = START + POLL
@@ -79,7 +79,7 @@ def test_a_part_that_is_not_needed_for_health_is_only_named(part: str) -> None:
 
 
 @pytest.mark.parametrize("answer", [Answer.UNREACHABLE, Answer.BAD])
-def test_everything_that_a_silent_source_would_show_is_unknown(answer: Answer) -> None:
+def test_all_data_of_a_silent_source_is_unknown(answer: Answer) -> None:
     board = snapshot(START, failing_obs("east", START, answer), github=failing_github(START, answer))
     seen = Daemon().walk(board)
     for verdict in (seen.member("linux@east"), seen.verdicts[Subject(SubjectKind.POOL, "linux")]):
@@ -157,7 +157,7 @@ def test_quiet_until_covers_start_and_leadership() -> None:
     assert daemon.walk(snapshot(led + 1, watching=observer(led_since=None))).quiet_until == START + 70.0
 
 
-def test_member_views_of_github_that_was_not_read() -> None:
+def test_unread_github_leaves_the_gate_unknown_and_the_member_healthy() -> None:
     github = failing_github(START, Answer.UNKNOWN, UnknownCause.LOCAL)
     seen = Daemon().walk(snapshot(START, github=github))
     assert seen.gates["linux@east"] is GateState.UNKNOWN
@@ -195,7 +195,7 @@ def test_registry_is_complete_and_well_formed() -> None:
         assert rule.evidence_against, rule.code
 
 
-def test_a_missing_right_is_named_once_and_fails_no_member() -> None:
+def test_missing_permission_is_named_once_and_fails_no_member() -> None:
     daemon = Daemon()
     gap = Gap("listener_pods", "403: missing RBAC rule to list pods", UnknownCause.UNAUTHORISED)
     seen = daemon.walk(snapshot(START, cluster_obs("east", START, listener_pods=None, gaps=(gap,))))

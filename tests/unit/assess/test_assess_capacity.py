@@ -1,4 +1,4 @@
-"""A member that serves less than asked: unregistered runners, failed ones in most slots, plain overload."""
+"""A member with too little capacity: unregistered runners, failed runners in most slots, or plain overload."""
 
 import pytest
 from support.assess.capacity import of_east, walk
@@ -71,7 +71,7 @@ def test_a_finding_for_busy_runners_has_their_numbers():
 
 
 def test_jobs_that_end_together_leave_time_for_the_next_ones_to_start():
-    """Until then the runners were busy, and that is why jobs wait; after it, none of them starts."""
+    """Until then jobs were queued because the runners were busy; afterwards, none of them starts."""
 
     def codes(seconds):
         seen = walk(seconds, running=20, online=20, busy=lambda passed: tuple(range(20)) if passed < 470 else ())
@@ -82,7 +82,7 @@ def test_jobs_that_end_together_leave_time_for_the_next_ones_to_start():
 
 
 def test_a_cluster_with_room_for_few_runners_has_one_steady_finding():
-    """Each job takes three minutes, so that for most of the time none has started for two."""
+    """Each job takes three minutes, so most of the time no job has started in the last two minutes."""
     found = {
         seconds: of_east(walk(seconds, running=2, online=2, busy=lambda passed: (passed // 180,)), "RunnersPending")
         for seconds in (480.0, 525.0, 540.0, 630.0, 705.0)

@@ -46,7 +46,7 @@ OUTAGE = START + 120.0
 def story(
     make: Callable[[float], Snapshot], until: float, daemon: Daemon | None = None, since: float = START
 ) -> Assessment:
-    """Walk poll by poll to ``until``; the last assessment."""
+    """Assess poll by poll up to ``until``; return the last assessment."""
     daemon = daemon or Daemon()
     at = since
     seen = daemon.walk(make(at))
@@ -105,7 +105,7 @@ class TestRegionDark:
         assert 120.0 + POLL <= failed_at - OUTAGE <= 120.0 + 3 * POLL
 
     def test_one_failed_request_neither_confirms_nor_resets_an_outage(self) -> None:
-        """Jobs have waited for long, for whatever reason, when a single poll goes unanswered."""
+        """Jobs have been queued for a long time, for any reason, when a single poll fails."""
 
         def make(at: float) -> Snapshot:
             jobs = waiting(at, 3, at - START)
@@ -162,7 +162,7 @@ class TestRegionDark:
 class TestControlPlaneOverloaded:
     @staticmethod
     def starving(at: float, *, online: int = 9) -> Snapshot:
-        """Nine long jobs run on while the API is silent, and nothing new starts."""
+        """Nine long jobs keep running while the API is unreachable, and no new job starts."""
         jobs = waiting(at, 3, at - OUTAGE) if at > OUTAGE else {}
         east = counts("east", online=online, busy=tuple(range(1, online + 1)))
         return dark_east(at, queue=jobs, runners=runners(east))
@@ -214,7 +214,7 @@ class TestControlPlaneOverloaded:
         ("ended", "code", "reaction"),
         [(2000.0, "ControlPlaneOverloaded", Reaction.PROPOSE), (300.0, "RegionDark", Reaction.SWITCH_CLUSTER)],
     )
-    def test_another_pools_runners_live_on_in_a_group_that_clusters_share(
+    def test_another_pools_runners_stay_online_in_a_group_that_clusters_share(
         self, ended: float, code: str, reaction: Reaction
     ) -> None:
         builds = pool("builds")
@@ -309,7 +309,7 @@ class TestClusterUnreachable:
         seen = story(make, OUTAGE + 60.0 + 105.0)
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
-    def test_github_that_can_not_be_read_confirms_nothing(self) -> None:
+    def test_unreadable_github_confirms_nothing(self) -> None:
         def make(at: float) -> Snapshot:
             board = TestRegionDark.hungry(at)
             bad = failing_github(at, Answer.UNKNOWN, UnknownCause.RATE_LIMITED)
@@ -331,7 +331,7 @@ class TestClusterUnreachable:
         assert "the cluster itself may be fine" in found(seen, "ClusterUnreachable", "east").sentence
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
-    def test_one_blip_is_no_verdict(self) -> None:
+    def test_single_failed_poll_changes_no_verdict(self) -> None:
         daemon = Daemon()
         daemon.walk(snapshot(START))
         seen = daemon.walk(snapshot(START + POLL, failing_obs("east", START + POLL)))
@@ -353,7 +353,7 @@ class TestControllerDown:
     def east(at: float, **changes: object) -> Snapshot:
         return snapshot(at, cluster_obs("east", at, controllers=(controller(ready=0),), **changes))
 
-    def test_with_jobs_that_do_not_start_it_has_impact(self) -> None:
+    def test_controller_outage_has_impact_when_jobs_do_not_start(self) -> None:
         one = scale_set("east")
         stuck = (runner_set(one, desired=4, current=4),)
         seen = story(lambda at: self.east(at, runner_sets=stuck), START + 600.0)
@@ -383,12 +383,12 @@ class TestControllerDown:
             assert (("ControllerDown", "linux@west") not in codes(seen)) is works
             assert seen.readiness["linux@west"].ready is works
 
-    def test_a_controller_never_seen_is_not_missed(self) -> None:
+    def test_controller_that_was_never_seen_is_not_reported(self) -> None:
         assert "ControllerDown" not in {
             code for code, _ in codes(Daemon().walk(snapshot(START, cluster_obs("east", START, controllers=()))))
         }
 
-    def test_a_deployment_that_vanishes_is_missed(self) -> None:
+    def test_deleted_controller_deployment_is_reported(self) -> None:
         daemon = Daemon()
         daemon.walk(snapshot(START))
         at = START + POLL
@@ -397,7 +397,7 @@ class TestControllerDown:
         assert "Deployment was deleted" in finding.sentence
         assert "reinstall the controller chart" in finding.hints[0]
 
-    def test_one_that_was_scaled_to_0_is_scaled_up_and_not_restarted(self) -> None:
+    def test_controller_scaled_to_0_gets_a_hint_to_scale_up_not_to_restart(self) -> None:
         off = replace(controller(ready=0), wanted=0)
         finding = found(
             story(lambda at: snapshot(at, cluster_obs("east", at, controllers=(off,))), START), "ControllerDown"
@@ -441,7 +441,9 @@ class TestObserver:
         assert daemon.walk(board).observer.health is Health.HEALTHY
 
     @pytest.mark.parametrize("trouble", [{"cycle_late": 7.5}, {"clock_jump": 7.5}, {"clock_jump": -3600.0}])
-    def test_a_late_cycle_or_a_jump_blinds_for_the_hold_and_drops_the_count(self, trouble: dict[str, float]) -> None:
+    def test_late_cycle_or_clock_jump_makes_the_observer_blind_and_resets_the_count(
+        self, trouble: dict[str, float]
+    ) -> None:
         daemon = Daemon()
 
         def failing(at: float, **changes: float) -> Snapshot:

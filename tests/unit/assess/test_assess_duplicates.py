@@ -42,7 +42,7 @@ from monitor.model.verdict import Assessment, Health, Reaction, Severity
 
 
 def double(at: float, *, losing: bool, **changes: Any) -> list[ClusterObservation]:
-    """West carries east's scale set: same name, same runner group, the same adopted id."""
+    """West has a copy of east's scale set: same name, same runner group, the same adopted id."""
     group = group_name("east")
     one = scale_set("west", runner_group=group, registered_group=group, scale_set_id=ids("east"), **changes)
     own = listener(one)
@@ -255,7 +255,7 @@ class TestDuplicates:
 
 
 class TestUnwatchedClusters:
-    """The only cluster that is watched has the listener that loses."""
+    """The only monitored cluster has the listener that doesn't get the session."""
 
     @staticmethod
     def walk(
@@ -351,7 +351,7 @@ class TestOrphans:
         assert codes(seen) == {("OrphanListener", "linux@east")}
 
     def test_a_changed_runner_group_is_reported_with_the_orphaned_listener(self) -> None:
-        """The old listener has no name that ARC looks for any more, and the scale set is not where the gate is."""
+        """ARC no longer looks for the old listener's name, and the scale set is not in the gate's runner group."""
         before, moved = scale_set("east"), scale_set("east", runner_group="other", registered_group="other")
         both, pods = (listener(before), listener(moved)), (pod(listener(before)), pod(listener(moved)))
         board = cluster_obs("east", START, scale_sets=(moved,), listeners=both, listener_pods=pods)
@@ -366,7 +366,7 @@ class TestOrphans:
         board = cluster_obs("east", START, scale_sets=(one,), listeners=both, listener_pods=tuple(map(pod, both)))
         assert present in found(Daemon().walk(snapshot(START, board)), "OrphanListener").hints[1]
 
-    def test_one_listener_of_whatever_name_is_no_orphan(self) -> None:
+    def test_single_listener_is_not_an_orphan_whatever_its_name(self) -> None:
         only = listener(scale_set("east"), name="linux-odd-listener")
         board = cluster_obs("east", START, listeners=(only,), listener_pods=(pod(only),))
         assert codes(Daemon().walk(snapshot(START, board))) == set()

@@ -7,7 +7,7 @@ from monitor.model.github import JobFeed, RunnerCounts
 
 
 def last_job(*polled: tuple[dict[str, float], dict[str, RunnerCounts]]) -> float | None:
-    """When a job last started in west, after polls that brought these starts and these runners."""
+    """Return when a job last started in west, after polls with these starts and these runners."""
     daemon = Daemon()
     seen = None
     for number, (starts, runners) in enumerate(polled):

@@ -1,4 +1,4 @@
-"""A member that fails and recovers again and again, each time too shortly to count."""
+"""A member that fails and recovers repeatedly, each time too briefly to be confirmed."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -30,7 +30,7 @@ def down(at: float, *, period: float = 60.0) -> bool:
 
 
 def story(until: float, *failing: str, period: float = 60.0, daemon: Daemon | None = None) -> Assessment:
-    """The controllers of these clusters die again and again, until so many seconds after the start."""
+    """Fail the controllers of these clusters repeatedly, until the given number of seconds after the start."""
 
     def make(at: float) -> Snapshot:
         made = [

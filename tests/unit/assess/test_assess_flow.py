@@ -1,4 +1,4 @@
-"""What comes of a member's jobs: its state, jobs that fail at once, and jobs that a switch has left behind."""
+"""A member's job flow: its state, jobs that fail at once, and jobs that a switch has left behind."""
 
 from dataclasses import replace
 
@@ -79,7 +79,7 @@ def test_jobs_are_counted_over_a_window(readings, recent):
 
 
 def counting(east, west, source="metrics", *, calmer=0):
-    """Let both clusters count so many (succeeded, failed) jobs a poll for 10 minutes; each failed one took 8 s.
+    """Let both clusters count the given (succeeded, failed) jobs per poll for 10 minutes; each failed job took 8 s.
 
     For ``calmer`` more polls, both count an eighth of that.
     """
@@ -118,7 +118,7 @@ def test_more_failed_jobs_than_in_the_pools_other_cluster_are_a_ticket():
 
 
 def test_failing_jobs_are_reported_until_few_are_left():
-    """One finding that comes and goes with each job would be a message each time."""
+    """A finding that appears and clears with each job would send a notification each time."""
     assert "8 of 16 jobs failed" in of_east(counting((1, 1), (1, 0), calmer=160), "JobsFail").sentence
 
 
@@ -141,7 +141,7 @@ def test_occasional_job_failures_are_not_reported(east, west):
     ids=["every job", "one node", "two", "a small share", "one job since", "several since", "hours ago"],
 )
 def test_scale_set_that_keeps_losing_runners_is_reported(minutes, every, since, reported):
-    """A runner was lost so many minutes ago; ``every`` runners ended for each of them, and more ``since``."""
+    """Runners were lost ``minutes`` ago; ``every`` runners ended per loss, and ``since`` more after the last."""
     losses = tuple(
         RunnerLoss(f"runner-{number}", START - 60 * ago, LossCause.EVICTED, "acme/web", number, number * every)
         for number, ago in enumerate(reversed(minutes), 1)
@@ -153,13 +153,13 @@ def test_scale_set_that_keeps_losing_runners_is_reported(minutes, every, since, 
     assert [(one.reaction, "(evicted: 3)" in one.sentence) for one in found] == [(Reaction.ALERT, True)] * reported
 
 
-def test_most_jobs_fail_and_nothing_is_known_to_compare_with():
+def test_mostly_failing_jobs_are_a_ticket_without_another_cluster_to_compare():
     assert of_east(counting((1, 4), (0, 0)), "JobsFail").severity is Severity.TICKET
     assert of_east(counting((2, 1), (0, 0)), "JobsFail") is None
 
 
 def left_behind(*waited):
-    """The east was left 10 minutes ago for the west, where no job has started since; jobs wait for so many seconds."""
+    """East switched to west 10 minutes ago and no job has started there; jobs are queued for the given seconds."""
     daemon, seen = Daemon(fleet(), states("west", fenced=("east",), fenced_at=START)), None
     for at in (START + poll * POLL for poll in range(41)):
         created = tuple(sorted(START + 600.0 - one for one in waited if START + 600.0 - one <= at))
@@ -182,7 +182,7 @@ def test_job_from_after_the_switch_is_credited_to_the_new_cluster():
 
 @pytest.mark.parametrize(("readings", "returned"), [((), True), ((STARVED,), False)])
 def test_unhealthy_member_has_not_recovered(readings, returned):
-    """Jobs that are bound to it without a runner are found by the Actions service, and by no readiness check."""
+    """Only the Actions service shows jobs that are assigned to it without a runner; no readiness check does."""
     daemon = Daemon(fleet(), states("west", fenced=("east",)))
     seen = service_walk(lambda at: with_service(at, *readings, groups=groups(("west",))), 300.0, daemon=daemon)
     assert (of_east(seen, "ReturnedMember") is not None) is returned

@@ -60,7 +60,7 @@ def judged(member: Member, of: Pool, observation: GitHubObservation | None) -> t
 
 
 def placed_in(group: str | None, *parked: Repository, **changes: object) -> GitHubObservation:
-    """The east member's scale set in a group, None for nowhere; the parking groups let ``parked`` in."""
+    """Put the east member's scale set in a group (None for no group); the parking groups allow ``parked``."""
     found = None if group is None else ServiceScaleSet(1, "linux", 7, group)
     parking = {
         f"{name}-parked": RunnerGroup(90, f"{name}-parked", Visibility.SELECTED, repositories=parked)
@@ -167,12 +167,12 @@ def test_member_named_by_the_variable_is_open(
 @pytest.mark.parametrize(
     ("value", "label"), [("linux", True), (" linux\n", True), ("a b", False), ("", False), ('{"group": "x"}', False)]
 )
-def test_a_label_is_one_word(value: str, label: bool) -> None:
+def test_variable_value_must_be_a_single_label(value: str, label: bool) -> None:
     assert one_label(value) is label
     assert not label or names_scale_set(value, "LINUX")
 
 
-def test_a_scale_set_in_neither_group_has_an_unknown_place() -> None:
+def test_scale_set_in_neither_group_has_an_unknown_gate_state() -> None:
     assert [
         state_in_group(at_home=home, parked=parked) for home, parked in ((True, False), (False, True), (False, False))
     ] == [

@@ -69,10 +69,10 @@ class TestScope:
         wide = replace(group("east"), visibility=visibility, repositories=())
         assert self.of(wide, group("west", SITE)) == Access(visibility, (SITE,))
 
-    def test_a_list_that_was_not_read_makes_it_unknown(self) -> None:
+    def test_unread_access_list_makes_the_scope_unknown(self) -> None:
         assert self.of(group("east", APP), replace(group("west"), repositories=None)) is None
 
-    def test_groups_that_were_not_read_make_it_unknown(self) -> None:
+    def test_unread_groups_make_the_scope_unknown(self) -> None:
         assert scope(pool(), snapshot(START, github=failing_github(START)), fleet()) is None
         assert scope(pool(), replace(snapshot(START), github={}), fleet()) is None
 
@@ -105,7 +105,7 @@ class TestGateState:
 
 
 class TestReadiness:
-    """Each trouble alone takes readiness away, by the check of that name."""
+    """Each problem alone makes the member unready, and fails the check of that name."""
 
     OWN = listener(scale_set("west"))
 
@@ -124,7 +124,7 @@ class TestReadiness:
             ("runners", {"runner_sets": None}),
         ],
     )
-    def test_cluster_checks(self, check: str, changes: dict[str, Any]) -> None:
+    def test_cluster_problem_fails_its_readiness_check(self, check: str, changes: dict[str, Any]) -> None:
         seen = Daemon().walk(snapshot(START, cluster_obs("west", START, **changes)))
         assert check in {one.name for one in seen.readiness["linux@west"].failing}
         assert not seen.readiness["linux@west"].ready
@@ -144,11 +144,11 @@ class TestReadiness:
             ("policy", {"restricted_to_workflows": True, "selected_workflows": ("a.yaml@main",)}),
         ],
     )
-    def test_github_checks(self, check: str, changes: dict[str, Any]) -> None:
+    def test_github_problem_fails_its_readiness_check(self, check: str, changes: dict[str, Any]) -> None:
         seen = with_groups(group("east", APP), replace(group("west"), **changes))
         assert [one.name for one in seen.readiness["linux@west"].failing] == [check]
 
-    def test_other_checks(self) -> None:
+    def test_fence_policy_or_missing_data_fails_its_readiness_check(self) -> None:
         fenced = Daemon(pools=states(fenced=("west",))).walk(snapshot(START))
         assert [one.name for one in fenced.readiness["linux@west"].failing] == ["fence"]
         whole = pool()
@@ -161,7 +161,7 @@ class TestReadiness:
         unread = Daemon().walk(snapshot(START, github=bad))
         assert {one.name for one in unread.readiness["linux@west"].failing} == {"github", "gate", "policy"}
 
-    def test_stuck_runners(self) -> None:
+    def test_stuck_runners_make_the_standby_unready(self) -> None:
         daemon = Daemon()
         warm = scale_set("west", min_runners=2)
         for poll in range(10):
@@ -205,7 +205,7 @@ class TestDrift:
         assert "west-runners or the arc-monitor configuration was changed" in finding.sentence
         assert finding.hints[-1] == "arc-monitor switchover linux --to east --force --dry-run"
 
-    def test_two_open_gates_of_an_active_standby_pool(self) -> None:
+    def test_two_open_gates_of_an_active_standby_pool_are_reported(self) -> None:
         seen = with_groups(group("east", APP), group("west", APP))
         assert codes(seen) == {("BothOpen", "linux")}
         assert found(seen, "BothOpen").reaction is Reaction.ALERT
@@ -216,12 +216,12 @@ class TestDrift:
         seen = with_groups(group("east", APP), group("west", APP), pools=desired)
         assert codes(seen) == ({("BothOpen", "linux"), ("FencedMemberServing", "linux@east")} if reported else set())
 
-    def test_all_gates_open_is_what_active_active_wants(self) -> None:
+    def test_all_gates_open_is_normal_for_active_active(self) -> None:
         both = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east", "west"))
         seen = both.walk(snapshot(START, github=github_obs(START, ("east", "west"))))
         assert codes(seen) == set()
 
-    def test_open_gate_that_active_active_wants_closed(self) -> None:
+    def test_open_gate_that_active_active_wants_closed_is_reported(self) -> None:
         daemon = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east"))
         seen = daemon.walk(snapshot(START, github=github_obs(START, ("east", "west"))))
         assert found(seen, "GateNotAsDesired", "linux@west").health is Health.DEGRADED
@@ -234,7 +234,7 @@ class TestDrift:
         seen = Daemon().walk(snapshot(START, github=failing_github(START, Answer.UNKNOWN, UnknownCause.LOCAL)))
         assert codes(seen) == set()
 
-    def test_a_group_that_does_not_exist(self) -> None:
+    def test_missing_runner_group_is_reported_and_holds(self) -> None:
         finding = found(with_groups(group("east", APP)), "RunnerGroupMissing", "linux@west")
         assert finding.reaction is Reaction.HOLD
         assert "Runner group west-runners doesn't exist in acme" in finding.sentence
@@ -264,20 +264,20 @@ class TestDrift:
         assert found(seen, "ControllerDown", "west").reaction is Reaction.ALERT
         assert found(seen, "StandbyNotReady", "linux@west")
 
-    def test_what_github_refuses_is_evidence_from_github(self) -> None:
+    def test_github_error_counts_as_evidence_from_github(self) -> None:
         seen = Daemon().walk(snapshot(START, github=failing_github(START, Answer.BAD)))
         assert found(seen, "StandbyNotReady", "linux").paths == {Path.GITHUB}
 
 
 class TestFenced:
-    def test_reopened_by_another_user(self) -> None:
+    def test_fenced_gate_reopened_by_another_user_is_a_ticket(self) -> None:
         seen = with_groups(group("east", APP), group("west", APP), pools=states("west", fenced=("east",)))
         finding = found(seen, "FencedMemberServing", "linux@east")
         assert (finding.reaction, finding.severity) == (Reaction.ALERT, Severity.TICKET)
         assert "--back i-1" in finding.hints[-1]
         assert not any(one.reaction.switches for one in seen.findings)
 
-    def test_reopened_while_its_jobs_could_not_run(self) -> None:
+    def test_reopened_fenced_member_that_cannot_run_jobs_pages(self) -> None:
         daemon = Daemon(pools=states("west", fenced=("east",)))
         down = cluster_obs("east", START, controllers=(controller(ready=0),))
         opened = github_obs(START, groups=groups(("east", "west")))
@@ -293,7 +293,9 @@ class TestFenced:
             pytest.param({"west": START - 60.0}, False, id="created after the fence, and started elsewhere"),
         ],
     )
-    def test_jobs_that_start_there_long_after_the_fence(self, created: dict[str, float], *, reported: bool) -> None:
+    def test_jobs_that_start_long_after_the_fence_are_reported(
+        self, created: dict[str, float], *, reported: bool
+    ) -> None:
         feed = JobFeed(created={group_name(cluster).upper(): at for cluster, at in created.items()})
         daemon = Daemon(pools=states("west", fenced=("east",), fenced_at=START - 4000.0))
         for poll, busy in enumerate(((1,), (1, 2))):

@@ -240,12 +240,12 @@ class TestBudget:
         assert "resets in 10m; 5000 of 5000 requests used" in finding.sentence
         assert finding.health is Health.BLIND
 
-    def test_a_part_that_was_rate_limited(self) -> None:
+    def test_rate_limited_part_is_unknown_and_holds_failover(self) -> None:
         gap = Gap("queue", "429", UnknownCause.RATE_LIMITED)
         seen = Daemon().walk(snapshot(START, github=github_obs(START, queue=None, gaps=(gap,))))
         assert found(seen, "GitHubBudget").reaction is Reaction.HOLD
         assert "github acme: queue (429)" in seen.member("linux@east").unknown
 
     @pytest.mark.parametrize("budget", [RateBudget(5000, 1, START + 600.0), RateBudget(5000, 0, START - 1.0), None])
-    def test_calls_left_or_a_new_window_are_fine(self, budget: Any) -> None:
+    def test_remaining_budget_or_a_new_window_causes_no_finding(self, budget: Any) -> None:
         assert codes(Daemon().walk(snapshot(START, github=github_obs(START, budget=budget)))) == set()

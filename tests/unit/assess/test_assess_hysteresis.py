@@ -12,7 +12,7 @@ HEALTHY, DEGRADED, FAILED, BLIND = Health.HEALTHY, Health.DEGRADED, Health.FAILE
 
 
 def run(*readings: tuple[Health | None, int], every: float = 15.0, track: Track | None = None) -> Track:
-    """So many readings of each health, one after the other."""
+    """Feed the given number of readings of each health, in order."""
     at = track.observed_at if track else T0
     for seen, times in readings:
         for _ in range(times):
@@ -67,7 +67,7 @@ def test_old_observations_do_not_count_as_healthy() -> None:
         assert step(forgotten, HEALTHY, forgotten_at + 900.0, forgotten_at + 900.0, LIMITS).held is HEALTHY
 
 
-def test_lost_memory_causes_and_confirms_no_fault() -> None:
+def test_lost_memory_neither_causes_nor_confirms_a_failure() -> None:
     track = run((HEALTHY, 5), (FAILED, 8))
     forgotten = step(track, None, track.observed_at, track.observed_at + 1000.0, LIMITS)
     assert forgotten.held is BLIND
@@ -137,7 +137,7 @@ def test_failed_is_only_left_after_an_unbroken_recovery(history: list[Health | N
 
 
 @given(readings)
-def test_held_since_moves_exactly_when_held_does(history: list[Health | None]) -> None:
+def test_held_since_changes_exactly_when_held_does(history: list[Health | None]) -> None:
     track = run((HEALTHY, 1))
     at = track.observed_at
     for seen in history:

@@ -1,4 +1,4 @@
-"""Jobs that ask for labels which scale sets of several pools have: whose backlog they are is not known."""
+"""Jobs whose labels match scale sets of several pools: their backlog can't be attributed to one pool."""
 
 from dataclasses import replace
 from typing import Any
@@ -28,7 +28,7 @@ ASKED = (("x64",),)
 
 
 def walk(*, west_busy: bool = False, west_pending: bool = False, own: int = 0) -> Assessment:
-    """Five jobs wait for a label of ``linux`` in the east and ``big`` in the west; ``own`` of them name ``linux``."""
+    """Five jobs are queued for a label of ``linux`` in east and ``big`` in west; ``own`` of them name ``linux``."""
     pools = pool(clusters=("east",)), pool("big", clusters=("west",))
     daemon = Daemon(fleet(*pools), {**states("east"), **states("west", name="big")})
     linux, big = (scale_set(*place, labels=("X64",)) for place in (("east", "linux"), ("west", "big")))

@@ -92,7 +92,7 @@ class TestListenerPodMissing:
         assert not finding.impact
         assert finding.paths == {Path.KUBERNETES}
 
-    def test_on_a_standby_it_is_an_alert(self) -> None:
+    def test_listener_problem_on_a_standby_is_an_alert(self) -> None:
         finding = found(
             walk(lambda _: {"listener_pods": ()}, 600.0, Daemon(pools=states("west"))), "ListenerPodMissing"
         )
@@ -107,14 +107,14 @@ class TestListenerNotStarting:
             {"state": ContainerState.NONE, "unschedulable": "0/3 nodes are available"},
         ],
     )
-    def test_a_pod_that_can_not_start(self, trouble: dict[str, Any]) -> None:
+    def test_listener_pod_that_cannot_start_triggers_failover(self, trouble: dict[str, Any]) -> None:
         waits = pod(OWN, "stuck", START, phase="Pending", running_since=None, **trouble)
         assert "ListenerNotStarting" not in names(walk(lambda _: {"listener_pods": (waits,)}, 105.0))
         finding = found(walk(lambda _: {"listener_pods": (waits,)}, 300.0), "ListenerNotStarting")
         assert (trouble.get("waiting_reason") or trouble["unschedulable"]) in finding.sentence
         assert finding.reaction is Reaction.SWITCH_MEMBER
 
-    def test_the_same_in_both_clusters_holds(self) -> None:
+    def test_same_listener_problem_in_both_clusters_holds_failover(self) -> None:
         def make(at: float) -> dict[str, Any]:
             del at
             both = [
@@ -153,7 +153,7 @@ class TestListenerSilent:
 
         assert names(walk(make, 600.0)) == set()
 
-    def test_a_young_pod_can_not_have_been_silent_for_long(self) -> None:
+    def test_new_pod_is_not_reported_as_unresponsive(self) -> None:
         made = pod(OWN, "young", START, last_log_at=START - 5000.0)
         assert "ListenerSilent" not in names(walk(lambda _: {"listener_pods": (made,)}, 120.0))
 

@@ -44,7 +44,7 @@ def names(seen: Assessment) -> set[str]:
 def walk(
     make: Callable[[float], dict[str, Any]], seconds: float, daemon: Daemon | None = None, *, queued: bool = False
 ) -> Assessment:
-    """East as ``make`` says, poll by poll; the last assessment."""
+    """Assess poll by poll with east as ``make`` returns it; return the last assessment."""
     daemon = daemon or Daemon()
     at = START
     while True:
@@ -125,7 +125,9 @@ class TestListenerAstray:
             ({"runner_set": "linux-gone"}, "points to EphemeralRunnerSet linux-gone, which does not exist"),
         ],
     )
-    def test_a_listener_that_is_out_of_date_for_long(self, changes: dict[str, Any], words: str) -> None:
+    def test_outdated_listener_alerts_and_triggers_failover_once_jobs_are_queued(
+        self, changes: dict[str, Any], words: str
+    ) -> None:
         stale_listener = replace(OWN, **changes)
 
         def make(_: float) -> dict[str, Any]:
@@ -144,7 +146,7 @@ class TestListenerAstray:
         seen = walk(lambda _: {"listeners": (quiet,), "listener_pods": (pod(quiet),)}, 300.0)
         assert "ListenerAstray" not in names(seen)
 
-    def test_runner_sets_that_were_not_read_are_no_difference(self) -> None:
+    def test_unread_runner_sets_are_not_a_mismatch(self) -> None:
         assert "ListenerAstray" not in names(walk(lambda _: {"runner_sets": None}, 300.0))
         assert "ListenerAstray" not in names(walk(lambda _: {"runner_sets": ()}, 300.0))
 
@@ -156,21 +158,21 @@ class TestNameTaken:
         daemon = Daemon(fleet(replace(east, members=members)))
         return walk(lambda _: changes, 30.0, daemon)
 
-    def test_another_organisations_scale_set_of_that_name(self) -> None:
+    def test_scale_set_of_another_organisation_with_the_same_name_is_a_name_conflict(self) -> None:
         other = scale_set("east", config_url="https://github.com/other")
         finding = found(self.here(scale_sets=(other,), listeners=(), listener_pods=()), "NameTaken")
         assert "arc-runners/linux belongs to https://github.com/other" in finding.sentence
         assert finding.reaction is Reaction.ALERT
 
-    def test_another_scale_sets_listener_of_that_name(self) -> None:
+    def test_listener_of_another_scale_set_with_the_same_name_is_a_name_conflict(self) -> None:
         foreign = listener(SET, scale_set_namespace="elsewhere")
         finding = found(self.here(listeners=(foreign,), listener_pods=()), "NameTaken")
         assert "belongs to elsewhere/linux" in finding.sentence
 
-    def test_a_scale_set_that_is_merely_missing_is_not_taken(self) -> None:
+    def test_missing_scale_set_is_not_a_name_conflict(self) -> None:
         assert "NameTaken" not in names(self.here(scale_sets=(), listeners=(), listener_pods=()))
 
-    def test_a_healthy_member_is_not_taken(self) -> None:
+    def test_healthy_member_has_no_name_conflict(self) -> None:
         assert names(self.here()) == set()
 
 
@@ -311,7 +313,9 @@ class TestVersions:
             ("0.12.1", (), False),
         ],
     )
-    def test_controller_and_scale_sets(self, version: str, controllers: tuple[str, ...], odd: bool) -> None:
+    def test_version_mismatch_of_controller_and_scale_set_alerts(
+        self, version: str, controllers: tuple[str, ...], odd: bool
+    ) -> None:
         seen = self.seen(replace(SET, version=version), controllers=controllers)
         assert ("VersionMismatch" in names(seen)) is odd
         if odd:
@@ -319,7 +323,7 @@ class TestVersions:
             assert f"arc-runners/linux ({version})" in finding.sentence
             assert (finding.health, finding.reaction) == (Health.HEALTHY, Reaction.ALERT)
 
-    def test_the_clusters_of_a_pool(self) -> None:
+    def test_version_skew_between_the_clusters_of_a_pool_is_informational(self) -> None:
         seen = self.seen(replace(SET, version="0.14.2"), controllers=("0.14.2",))
         finding = found(seen, "VersionSkew", "linux")
         assert (finding.severity, finding.reaction, finding.health) == (Severity.INFO, Reaction.NONE, Health.HEALTHY)

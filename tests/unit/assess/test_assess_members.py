@@ -39,7 +39,7 @@ OWN = listener(scale_set("east"))
 
 
 class TestScaleSetRollout:
-    """ARC takes a listener away and waits for the runners of the former spec."""
+    """ARC removes the listener and waits for the runners of the previous spec."""
 
     def rollout(self, phase: str = "Pending", strategy: str = "eventual", **runners: int) -> dict[str, Any]:
         own = scale_set("east", phase=phase, min_runners=runners.pop("warm", 0))
@@ -94,7 +94,7 @@ class TestScaleSetRollout:
 
     @pytest.mark.parametrize(("lasted", "expected"), [(60.0, False), (600.0, True)])
     def test_stuck_runners_block_the_rollout_until_removed(self, lasted: float, *, expected: bool) -> None:
-        """Those with a wrong image keep the rollout waiting that corrects it."""
+        """Runners with a wrong image block the rollout that would correct it."""
         finding = found(walk(lambda _: self.rollout(running=0, pending=2), lasted), "ScaleSetRollout")
         assert ("can't finish without removing 2 idle runners" in finding.sentence) is expected
         assert any(" patch ephemeralrunnerset " in hint for hint in finding.hints) is expected
@@ -135,7 +135,7 @@ class TestScaleSets:
 
         return make
 
-    def test_scale_set_deleted_on_github(self) -> None:
+    def test_scale_set_deleted_on_github_triggers_failover(self) -> None:
         finding = found(walk(self.crashing(ExitCause.NOT_FOUND), 120.0), "ScaleSetGone", "linux@east")
         assert (finding.reaction, finding.health) == (Reaction.SWITCH_MEMBER, Health.FAILED)
         assert any("annotate autoscalingrunnerset linux runner-scale-set-id-" in hint for hint in finding.hints)
@@ -151,7 +151,7 @@ class TestScaleSets:
         seen = walk(self.crashing(ExitCause.NOT_FOUND, "east", "west"), 300.0, both=True)
         assert found(seen, "SameFaultEverywhere").reaction is Reaction.HOLD
 
-    def test_credentials_in_one_cluster(self) -> None:
+    def test_rejected_credentials_in_one_cluster_trigger_failover(self) -> None:
         finding = found(walk(self.crashing(ExitCause.CREDENTIALS), 120.0), "CredentialsRejected", "linux@east")
         assert finding.reaction is Reaction.SWITCH_MEMBER
 
@@ -222,7 +222,7 @@ class TestScaleSets:
         assert why in finding.sentence
         assert sum("delete autoscalinglistener" in hint for hint in finding.hints) == restarts
 
-    def test_credentials_in_all_clusters(self) -> None:
+    def test_rejected_credentials_in_all_clusters_hold_failover(self) -> None:
         seen = walk(self.crashing(ExitCause.CREDENTIALS, "east", "west"), 300.0, both=True)
         assert found(seen, "CredentialsRejectedEverywhere").reaction is Reaction.HOLD
         verdict = seen.member("linux@east")
@@ -247,7 +247,7 @@ class TestScaleSets:
         assert "parking" in found(walk(lambda _: {"scale_sets": moved}, 60.0), "ScaleSetMissing").sentence
 
     @pytest.mark.parametrize("stopped", [{"listeners": ()}, {}], ids=["up to 0.14", "since 0.15"])
-    def test_outdated_without_a_working_listener(self, stopped: dict[str, Any]) -> None:
+    def test_outdated_scale_set_without_a_working_listener_triggers_failover(self, stopped: dict[str, Any]) -> None:
         stuck = {"scale_sets": (scale_set("east", phase="Outdated"),), "listener_pods": (), **stopped}
         seen = walk(lambda _: stuck, 300.0)
         assert found(seen, "ScaleSetOutdated").reaction is Reaction.SWITCH_MEMBER
@@ -349,14 +349,14 @@ class TestUnevenLoad:
 
 
 class TestLastJob:
-    def test_growth_of_running_runners_is_a_job_that_started(self) -> None:
+    def test_increase_in_running_runners_counts_as_a_job_start(self) -> None:
         def make(at: float) -> dict[str, Any]:
             running = 0 if at < START + 60.0 else 1
             return {"runner_sets": (runner_set(scale_set("east"), desired=running, running=running),)}
 
         assert walk(make, 300.0).last_job_at == {"linux@east": START + 60.0, "linux@west": None}
 
-    def test_warm_runners_are_no_jobs(self) -> None:
+    def test_warm_runners_do_not_count_as_jobs(self) -> None:
         def make(at: float) -> dict[str, Any]:
             running = 0 if at < START + 60.0 else 2
             return {
@@ -366,7 +366,7 @@ class TestLastJob:
 
         assert walk(make, 300.0).last_job_at["linux@east"] is None
 
-    def test_a_runner_that_names_its_job_started_it(self) -> None:
+    def test_runner_with_a_job_name_counts_as_a_job_start(self) -> None:
         def make(at: float) -> dict[str, Any]:
             own = scale_set("east")
             jobs = RunnerJobs(own.namespace, own.name, 1, START + 70.0, "runner-a")
@@ -385,7 +385,7 @@ class TestLastJob:
 
         assert walk(make, 300.0).last_job_at["linux@east"] is None
 
-    def test_a_job_of_another_scale_set_is_not_the_members(self) -> None:
+    def test_job_of_another_scale_set_does_not_count_for_the_member(self) -> None:
         other = RunnerJobs("elsewhere", "linux", 1, START + 70.0, "runner-a")
         assert walk(lambda _: {"runner_jobs": (other,)}, 300.0).last_job_at["linux@east"] is None
 

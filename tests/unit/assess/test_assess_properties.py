@@ -194,7 +194,7 @@ def test_problem_in_all_clusters_never_triggers_failover_first(story: list[tuple
 
 
 def size(value: object) -> int:
-    """How many leaves a memory has, whatever it is made of."""
+    """Count the leaves of a memory structure of any type."""
     if isinstance(value, Mapping):
         return sum(size(key) + size(item) for key, item in value.items())
     if isinstance(value, tuple | frozenset):
@@ -204,7 +204,7 @@ def size(value: object) -> int:
     return 1
 
 
-def test_memory_does_not_grow_over_three_days_of_everything() -> None:
+def test_memory_does_not_grow_over_three_days_of_mixed_failures() -> None:
     daemon = Daemon(fleet(pool(clusters=CLUSTERS), clusters=CLUSTERS), states())
     dice = random.Random(7)  # noqa: S311 - a story, not a secret
     at = START
@@ -221,7 +221,7 @@ def test_memory_does_not_grow_over_three_days_of_everything() -> None:
     assert max(sizes[-24:]) <= max(sizes[:24]) * 1.1
 
 
-def test_members_that_leave_the_configuration_leave_the_memory() -> None:
+def test_members_removed_from_the_configuration_are_removed_from_memory() -> None:
     daemon = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu"))
     boards = [cluster_obs(name, START, "linux", "gpu") for name in ("east", "west")]
     daemon.walk(snapshot(START, *boards))
@@ -237,7 +237,7 @@ def test_arguments_are_not_modified() -> None:
     assert repr((memory, given_board)) == before
 
 
-def test_walks_between_polls_change_nothing_but_the_clock() -> None:
+def test_assessments_between_polls_change_only_the_time() -> None:
     daemon = Daemon()
     given_board = snapshot(START, cluster_obs("east", START, controllers=(controller(ready=0),)))
     daemon.walk(given_board)

@@ -39,7 +39,7 @@ def ends(at: float | None, answered_at: float = START) -> GitHubObservation:
 def judge(
     east: str, west: str, github: GitHubObservation | None = None, phase: str = "Running", **of: str
 ) -> Assessment:
-    """One walk over two clusters with these runner images; ``phase`` is that of the open one, east."""
+    """Assess two clusters with these runner images once; ``phase`` is that of the open cluster, east."""
     boards = [
         cluster_obs("east", START, scale_sets=(scale_set("east", runner_image=east, phase=phase, **of),)),
         cluster_obs("west", START, scale_sets=(scale_set("west", runner_image=west, **of),)),
@@ -52,7 +52,7 @@ def check(seen: Assessment, name: str = "linux@west") -> Check | None:
 
 
 @pytest.mark.parametrize(("days", "warned"), [(29, False), (28, True), (1, True), (-1, True)])
-def test_the_end_is_reported_four_weeks_before(days: int, *, warned: bool) -> None:
+def test_end_of_support_is_reported_four_weeks_ahead(days: int, *, warned: bool) -> None:
     seen = judge(PINNED, LATEST, ends(START + days * DAY))
     assert (("RunnerVersionEnding", "linux@east") in codes(seen)) is warned
     assert ("RunnerVersionEnding", "linux@west") not in codes(seen)
@@ -76,7 +76,7 @@ def test_a_standby_whose_runners_github_refuses_is_not_ready() -> None:
     assert soon.passed is True
 
 
-def test_an_unknown_version_is_no_check_and_no_warning() -> None:
+def test_unknown_version_causes_no_check_and_no_warning() -> None:
     for image in (LATEST, OWN, ""):
         seen = judge(image, image)
         assert check(seen) is None

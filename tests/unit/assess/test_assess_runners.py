@@ -37,7 +37,7 @@ from monitor.model.verdict import Health, Reaction, Severity
 
 
 class TestRunnersIdle:
-    """Runners that ARC keeps for jobs which GitHub counts and which ended long ago."""
+    """Runners that ARC keeps for jobs that ended long ago but that GitHub still counts."""
 
     @staticmethod
     def walk(
@@ -160,7 +160,7 @@ class TestRunnersPending:
     def test_runner_details_show_whether_a_full_cluster_works(
         self, pools: tuple[str, ...], github: dict[str, Any], *, starting: bool
     ) -> None:
-        """One job begins where another has ended, so that no number changes; the group's may be the other pool's."""
+        """One job starts as another ends, so no count changes; the group's job starts may belong to the other pool."""
         daemon = Daemon(fleet(*map(pool, pools)), states() | states(name="gpu"))
 
         def make(at: float) -> dict[str, Any]:
@@ -247,11 +247,11 @@ class TestRunnersPending:
         assert finding.reaction is (Reaction.ALERT if awaited else Reaction.SWITCH_MEMBER)
         assert ("The cluster is adding nodes" in finding.sentence) is awaited
 
-    def test_the_same_in_both_clusters_holds(self) -> None:
+    def test_pending_runners_in_both_clusters_hold_failover(self) -> None:
         seen = walk(self.sets(desired=6, pending=6), 600.0, both=True)
         assert found(seen, "SameFaultEverywhere").reaction is Reaction.HOLD
 
-    def test_nothing_wanted_is_idle(self) -> None:
+    def test_scale_set_that_wants_no_runners_is_idle(self) -> None:
         assert names(walk(self.sets(failed=3, current=3), 600.0)) == set()
 
     def test_runners_without_pods_are_not_blamed_on_pods(self) -> None:
@@ -294,7 +294,7 @@ class TestRunnersPending:
         assert found(seen, "ListenerCrashLoop", "linux@east").severity is severity
 
     @pytest.mark.parametrize("created", [0, 2])
-    def test_a_listener_that_has_come_back_needs_a_moment(self, created: int) -> None:
+    def test_recovered_listener_gets_time_to_start_its_runners(self, created: int) -> None:
         own = scale_set("east")
 
         def make(at: float) -> dict[str, Any]:

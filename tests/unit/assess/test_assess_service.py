@@ -77,7 +77,7 @@ class TestHealthy:
 
 @pytest.mark.parametrize("strategy", list(GateStrategy))
 def test_runners_that_run_and_were_never_registered_are_offline_whatever_the_gate(strategy: GateStrategy) -> None:
-    """Where a scale set moves between groups, the list of a group says nothing of it; the service does."""
+    """When a scale set moves between groups, a group's runner list is no evidence about it; the service is."""
     sets = (runner_set(scale_set("east"), desired=4, running=4),)
     own = pool()
     own = replace(own, members=tuple(replace(one, gate=replace(one.gate, strategy=strategy)) for one in own.members))
@@ -212,7 +212,7 @@ class TestScaleSetGone:
 
 
 class TestScaleSetMoved:
-    def test_another_group_is_named_at_once(self) -> None:
+    def test_scale_set_in_another_group_is_reported_at_once(self) -> None:
         finding = found(walk(lambda at: with_service(at, reading(group="parked")), 0.0), "ScaleSetMoved", "linux@east")
         assert "lists it in runner group parked" in finding.sentence
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
@@ -225,7 +225,7 @@ class TestScaleSetMoved:
     def test_names_are_compared_without_regard_to_case(self) -> None:
         assert names(walk(lambda at: with_service(at, reading(group=group_name("east").upper())), 300.0)) == set()
 
-    def test_a_group_that_is_left_out_proves_nothing(self) -> None:
+    def test_service_reading_without_a_group_causes_no_finding(self) -> None:
         one = ServiceScaleSet(7, "linux", 1)
         assert (
             names(walk(lambda at: with_service(at, ScaleSetReading(group_name("east"), "linux", one)), 300.0)) == set()

@@ -37,7 +37,7 @@ from monitor.model.verdict import Health, Reaction
 
 
 class TestRecognition:
-    def test_named_within_two_polls_by_uids_alone(self) -> None:
+    def test_conflict_is_detected_within_two_polls_from_pod_uids_alone(self) -> None:
         daemon = Daemon()
         daemon.walk(snapshot(START))
         first = START + POLL
@@ -205,7 +205,7 @@ class TestIsolatedConflicts:
         )
         assert codes(seen) == set()
 
-    def test_conflicts_with_pauses_between_are_one_run_only_while_they_last(self) -> None:
+    def test_conflict_after_a_long_pause_counts_as_a_new_conflict(self) -> None:
         daemon = Daemon()
         polls(daemon, lambda at: [looping("east", at)], 60.0)
         own = listener(scale_set("east"))
@@ -263,7 +263,7 @@ class TestIsolatedConflicts:
         assert ("StaleSession", "linux@east") in codes(seen) or has_session
 
     @pytest.mark.parametrize("cause", [ExitCause.NETWORK, ExitCause.SESSION_LOST, ExitCause.OTHER, ExitCause.SHUTDOWN])
-    def test_a_loop_of_another_cause_is_no_conflict(self, cause: ExitCause) -> None:
+    def test_crash_loop_with_another_cause_is_not_a_conflict(self, cause: ExitCause) -> None:
         seen = polls(Daemon(), lambda at: [looping("east", at, cause)], 600.0)
         assert codes(seen) == {("ListenerCrashLoop", "linux@east")}
         assert found(seen, "ListenerCrashLoop").reaction is Reaction.ALERT

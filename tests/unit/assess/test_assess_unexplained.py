@@ -1,4 +1,4 @@
-"""Jobs that wait where nothing explains it, runners that never get a job, scale sets that hang in their deletion."""
+"""Jobs that are queued without a known cause, runners that never get a job, and scale sets stuck in deletion."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -37,7 +37,7 @@ EAST, WEST = scale_set("east"), scale_set("west")
 
 
 def idle(cluster: str, runners: int = 5, wanted: int = 5) -> dict[str, Any]:
-    """Runners run in a cluster for jobs that are bound there."""
+    """Runners run in a cluster for jobs that are assigned to it."""
     own = EAST if cluster == "east" else WEST
     return {"runner_sets": (replace(runner_set(own), desired=wanted, current=runners, running=runners),)}
 
@@ -54,9 +54,9 @@ def walk(
     daemon: Daemon | None = None,
     **runners: int,
 ) -> Assessment:
-    """Five jobs wait from the beginning, runners stand idle in ``idle_in``; the last assessment.
+    """Return the last assessment. Five jobs are queued from the start, and runners are idle in ``idle_in``.
 
-    ``jobs`` is what the east's runners say of their jobs at a time, where they are asked.
+    ``jobs`` returns the jobs that east's runners report at a given time, if they are read.
     """
     several = fleet(pool(policy=Policy(serve=Serve.ALL)))
     daemon = daemon or (Daemon(several, states(*open_in)) if len(open_in) > 1 else Daemon(fleet(), states(*open_in)))
@@ -94,7 +94,7 @@ def test_runners_without_jobs_trigger_failover_even_with_unknown_cause() -> None
     assert "5 runners have been idle for 8m despite 5 assigned jobs" in finding.sentence
 
 
-def test_the_job_that_waits_longest_is_named_with_the_command_that_explains_it() -> None:
+def test_longest_queued_job_is_named_with_the_command_that_explains_it() -> None:
     address = "https://github.com/acme/app/actions/runs/7/job/9"
     jobs = {"linux": replace(waiting(START, 5, 0.0)["linux"], urls=(address, f"{address}1"))}
     finding = found(walk(github={"queue": jobs}), "Unexplained")
@@ -152,8 +152,8 @@ def test_long_queue_time_is_reported_while_other_jobs_start() -> None:
 
 
 @pytest.mark.parametrize("jobs", [1, EAST.max_runners], ids=["one", "as many as there may be"])
-def test_runners_that_were_lost_with_their_jobs_run_none(jobs: int) -> None:
-    # GitHub goes on calling a runner busy whose node died, for as long as ten minutes.
+def test_runners_that_were_lost_with_their_jobs_do_not_count_as_busy(jobs: int) -> None:
+    # GitHub reports a runner as busy for up to ten minutes after its node fails.
     gone = frozenset(range(100, 100 + jobs))
     lost = replace(counts("east", online=5), offline=jobs, busy=jobs, busy_ids=gone, offline_ids=gone)
     finding = found(
@@ -171,7 +171,7 @@ def saying(busy: int, started_at: float) -> RunnerJobs:
     [lambda at: saying(1, at - 20.0), lambda _: saying(5, START - 3600.0)],
     ids=["jobs begin", "every runner has a long one"],
 )
-def test_runners_that_name_their_jobs_work_though_github_has_none_of_them_busy(
+def test_runners_with_job_names_count_as_working_even_if_github_shows_none_busy(
     jobs: Callable[[float], RunnerJobs],
 ) -> None:
     finding = found(walk(jobs=jobs), "Unexplained")
@@ -205,7 +205,7 @@ def test_contrary_evidence_suppresses_the_finding(changes: dict[str, Any]) -> No
     ]
 
 
-def test_it_is_an_alert_where_the_runners_were_not_read() -> None:
+def test_finding_only_alerts_if_the_runners_were_not_read() -> None:
     finding = found(walk(github={"runners": None}), "Unexplained")
     assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
 

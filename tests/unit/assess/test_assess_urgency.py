@@ -1,4 +1,4 @@
-"""How long users wait decides whether a fault is a reason to switch, whatever its cause."""
+"""Queue time decides whether a problem triggers a switch, whatever its cause."""
 
 from dataclasses import replace
 from itertools import count as numbers
@@ -35,7 +35,7 @@ def page(at: float, state: ServiceStatus = ServiceStatus.OPERATIONAL) -> StatusO
 
 
 def walk(minutes: float, *, jobs=5, since=0.0, every=0, online=5, wanted=0, running=0, elsewhere=False, **policy):
-    """The last assessment. ``jobs`` wait from ``since`` on; one starts in the east at each ``every``-th poll."""
+    """Return the last assessment. ``jobs`` are queued from ``since``; one starts in east every ``every`` polls."""
     daemon, seen, ids = Daemon(fleet(pool(policy=Policy(**policy))), states("east")), None, numbers(100)
     own, busy = replace(runner_set(EAST), desired=wanted, current=wanted, running=running, pending=wanted - running), 0
     for poll in range(int(minutes * 60 / POLL) + 1):
@@ -72,7 +72,7 @@ LEAVES = Health.FAILED, Reaction.SWITCH_MEMBER, Severity.PAGE
     ],
     ids=["not long", "no runner is wanted", "one job", "no runner is wanted for long", "runners get no job"],
 )
-def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
+def test_reaction_to_jobs_that_do_not_start_follows_their_queue_time(case, right) -> None:
     assert outcome(walk(**case)) == right
 
 
@@ -87,7 +87,7 @@ def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
     ],
     ids=["one is lost", "all are overtaken", "the cluster is full", "and can't overflow", "runners enough"],
 )
-def test_jobs_that_start_too_slowly(case, right) -> None:
+def test_reaction_to_slow_job_starts_follows_their_queue_time(case, right) -> None:
     assert outcome(walk(12, **case)) == right
 
 
@@ -113,7 +113,7 @@ RUNNERS = {
     ],
     ids=["one pool", "none is healthy", "the jobs are another's", "unrelated pools", "all wait", "most wait"],
 )
-def test_users_wait_in_several_clusters(pools, left) -> None:
+def test_queued_jobs_in_several_clusters_switch_only_the_failing_members(pools, left) -> None:
     places = {f"{name}-{kind}": (name, *RUNNERS[kind]) for name, kinds in pools.items() for kind in kinds.split()}
     homes = {name: tuple(one for one in places if one.startswith(name)) for name in pools}
     watched = fleet(*(pool(name, clusters=homes[name]) for name in pools), clusters=tuple(places))

@@ -1,4 +1,4 @@
-"""Drift: each check fails for its own reason, alone, and is not known where nothing was read."""
+"""Drift: each check fails independently for its own reason, and is unknown if its data was not read."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -31,7 +31,7 @@ SECOND = replace(OWN, name="linux-other-listener")
 
 
 def checks(github: Mapping[str, Any] | None = None, **east: Any) -> dict[str, Check]:
-    """The drift checks of east, with its observation and GitHub's changed."""
+    """Return the drift checks of east, with changes to its observation and GitHub's."""
     board = snapshot(START, cluster_obs("east", START, **east), github=github_obs(START, **(github or {})))
     return {check.name: check for check in Daemon().walk(board).drift["east"]}
 
@@ -85,7 +85,7 @@ def test_one_drift_is_one_failed_check(name: str) -> None:
     assert words in found[check]
 
 
-def test_a_group_that_was_changed_in_the_spec_alone() -> None:
+def test_group_changed_only_in_the_spec_is_drift() -> None:
     moved = replace(SET, runner_group="other")
     assert (
         "spec.runnerGroup is other, but the scale set is registered in east-runners"
@@ -93,14 +93,14 @@ def test_a_group_that_was_changed_in_the_spec_alone() -> None:
     )
 
 
-def test_a_missing_group_and_a_gate_that_can_not_be_opened() -> None:
+def test_missing_or_inherited_group_is_drift() -> None:
     found = failed(checks({"groups": {one.name: one for one in (group("west"),)}}))
     assert set(found) == {"runner group", "repositories"}
     inherited = {one.name: one for one in (group("east", inherited=True), group("west"))}
     assert set(failed(checks({"groups": inherited}))) == {"repositories"}
 
 
-def test_a_listener_that_github_refuses() -> None:
+def test_listener_that_github_rejects_fails_the_credential_check() -> None:
     dead = exit_info(ExitCause.CREDENTIALS, START - 5.0, line="401 Bad credentials")
     pods = (replace(POD, created_at=START - 20.0, running_since=START - 10.0, exits=(dead,)),)
     assert "401 Bad credentials" in failed(checks(listener_pods=pods))["credential"]

@@ -12,7 +12,7 @@ from monitor.assess.rule import Rule, filled, names_in
 from monitor.model.text import is_command
 
 AWKWARD = "it's $HOME `x`"
-"""A name that a shell would take apart if it were not quoted."""
+"""A name that a shell would split if it were not quoted."""
 
 _COMMAND = re.compile(
     r"\bkubectl |\bgh api |\bhelm (-|[a-z]+ -)|\barc-monitor (explain|stranded|switchover|drain|resume)\b"

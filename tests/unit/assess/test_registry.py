@@ -21,9 +21,9 @@ REACTIONS: dict[str, Reaction] = {
     "E7": HOLD, "E8": ALERT, "F1": CLUSTER, "F2": HOLD, "F3": HOLD, "F5": HOLD, "F6": HOLD, "F7": ALERT, "F9": ALERT,
     "F10": ALERT, "F13": HOLD,
 }  # fmt: skip
-"""The strongest reaction that a scenario may come to, which one of its rules must be able to ask for.
+"""The strongest reaction allowed for a scenario; one of its rules must be able to request it.
 
-B10, D9 and E5 come to it only with proof that users wait; what a scenario really comes to is in its file.
+B10, D9 and E5 reach it only with proof of queued jobs; each scenario's file has its actual reaction.
 """
 
 WITHOUT = {
@@ -36,7 +36,7 @@ WITHOUT = {
     "F11": "no jobs is no fault",
     "F14": "the lease",
 }
-"""Scenarios that need no rule, and what answers them."""
+"""Scenarios that need no rule, and what covers them instead."""
 
 REPAIRABLE = ("A4", "A6", "A8", "B1", "B2", "B3", "C2", "C11", "D5", "D7", "E2")
 """Scenarios that can be repaired in place: the alert has the exact commands, and the failover comes later."""

@@ -29,7 +29,7 @@ def learned(*slowest):
     return StartTimes(1, slowest)
 
 
-def test_each_quarter_of_a_day_keeps_its_slowest_start_and_a_week_is_kept():
+def test_slowest_start_per_six_hours_is_kept_for_a_week():
     times = StartTimes()
     for quarter in range(2 * KEPT):
         for took in (14.0, 31.0, 3.0):
@@ -45,7 +45,7 @@ def test_each_quarter_of_a_day_keeps_its_slowest_start_and_a_week_is_kept():
         ((480, 480), None, 120.0),  # too few to know
         ((480, 480, 480), None, 960.0),  # each needs a new node
         ((900,) * 3, None, 1200.0),  # never more than 20 minutes
-        ((15, 15, 15, 900, 15), None, 120.0),  # an outage is no habit
+        ((15, 15, 15, 900, 15), None, 120.0),  # an outage is not a usual start time
         ((15,) * 11, None, 120.0),  # quick for less than three days
         ((15,) * 12, None, 60.0),
         ((40,) * 12, None, 80.0),
@@ -63,7 +63,7 @@ def test_pending_after_follows_the_usual_start(starts, in_pool, pending_after):
     assert found.queue_age == max(300.0, pending_after)
 
 
-def test_on_the_first_day_the_quickest_start_counts_and_jobs_may_not_wait_longer():
+def test_first_day_uses_the_quickest_start_and_keeps_the_queue_age():
     found = member_thresholds(Thresholds(), StartTimes().add(300.0, START).add(240.0, START), None)
     assert (found.pending_after, found.serving_window, found.queue_age) == (480.0, 480.0, 300.0)
 
@@ -91,7 +91,7 @@ def walk(readings, *, starts=None, pauses=()):
     ("readings", "pauses", "slowest"),
     [
         ([(0, 0), (1, 0), (1, 0), (1, 0), (1, 1)], (), (45,)),
-        ([(0, 0), (3, 0), (3, 1), (3, 1), (3, 3)], (), (15,)),  # the first of several; of the others none knows
+        ([(0, 0), (3, 0), (3, 1), (3, 1), (3, 3)], (), (15,)),  # the first of several; the others can't be timed
         ([(2, 2), (3, 2), (3, 3), (4, 3), (4, 3), (4, 4)], (), (30,)),
         ([(0, 0), (1, 1)], (), (15,)),  # between two polls
         ([(0, 0), (1, 1), *[(2, 1)] * 12, (2, 2)], (), (15,)),  # an outage is not learned

@@ -1,4 +1,4 @@
-"""Every command that moves gates or ends runs can be rehearsed, asks first, and answers programs."""
+"""Every command that changes gates or ends runs has a dry run, asks for confirmation, and has JSON output."""
 
 import pytest
 import typer.main
@@ -9,7 +9,7 @@ from monitor.cli.options import UsageError
 from monitor.model.request import Verb
 
 SENDS_NOTHING = {Verb.PAUSE, Verb.UNPAUSE, Verb.DENY}
-"""They change what is desired of the daemon alone."""
+"""These verbs only change the daemon's desired state."""
 
 AS_AN_OPTION = dict.fromkeys((Verb.FAILBACK, Verb.OVERFLOW, Verb.OVERFLOW_END), "switchover")
 ACTING = sorted({AS_AN_OPTION.get(verb, str(verb)) for verb in Verb if verb not in {*SENDS_NOTHING, Verb.UNKNOWN}})

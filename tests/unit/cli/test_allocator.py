@@ -1,4 +1,4 @@
-"""The allocator gives memory back where it is glibc's, and is left alone where it is not."""
+"""The glibc allocator releases memory; other allocators are left alone."""
 
 import platform
 

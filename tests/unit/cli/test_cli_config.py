@@ -70,7 +70,7 @@ def test_configuration_error_is_one_line_with_its_position(
     assert "ghp_" not in result.line
 
 
-def test_two_problems_are_two_lines_that_begin_with_their_place(here: Here, tmp_path: Path) -> None:
+def test_two_problems_are_two_lines_that_begin_with_their_position(here: Here, tmp_path: Path) -> None:
     file = tmp_path / "config.yaml"
     file.write_text(_changed("clusters:", "cluster:") + "timing: {poll: soon}\n")
     lines = here("config", "validate", str(file)).err.splitlines()
@@ -141,7 +141,7 @@ def test_the_configuration_is_found_by_variable_and_in_the_folder(
     assert "other.yaml" in here("config", "validate").line
 
 
-def test_the_file_is_named_by_place_or_by_option_and_not_by_both(here: Here, tmp_path: Path) -> None:
+def test_file_is_given_as_an_argument_or_an_option_but_not_both(here: Here, tmp_path: Path) -> None:
     file = tmp_path / "config.yaml"
     file.write_text(GOOD)
     for command in ("validate", "show"):
@@ -159,7 +159,7 @@ def test_what_show_prints_is_a_valid_configuration(here: Here, tmp_path: Path) -
     assert here("config", "validate", str(again)).code == 0
 
 
-def test_the_printed_schema_takes_the_printed_example_and_refuses_a_wrong_one(here: Here) -> None:
+def test_printed_schema_accepts_the_printed_example_and_rejects_an_invalid_one(here: Here) -> None:
     schema = json.loads(here("config", "schema").out)
     jsonschema_rs.meta.validate(schema)
     validator = jsonschema_rs.Draft202012Validator(schema)

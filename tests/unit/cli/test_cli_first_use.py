@@ -1,4 +1,4 @@
-"""Commands of the first minutes: no configuration, no checkout."""
+"""First-use commands, which need no configuration and no checkout."""
 
 import pytest
 

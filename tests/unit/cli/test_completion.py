@@ -84,7 +84,7 @@ def test_values_fit_the_place_in_the_command(values, words, expected):
     assert values(*words) == (expected, False)
 
 
-def test_a_last_resort_is_a_place_to_switch_to(values, folder):
+def test_last_resort_is_completed_as_a_switch_target(values, folder):
     linux = CONFIG["pools"]["linux"] | {"last_resort": "ubuntu-latest"}
     (folder / "config.yaml").write_text(yaml.safe_dump(CONFIG | {"pools": {"linux": linux}}))
     assert values("switchover", "linux", "--to", "g") == (["github-hosted"], False)
@@ -138,7 +138,7 @@ class Terminal:
             os.execvpe(command[0], command, {**os.environ, "TERM": "dumb"})  # noqa: S606
 
     def type(self, text, expected):
-        """Type a text and read until the answer has the expected one."""
+        """Type a text and read until the output contains the expected text."""
         os.write(self.file, text.encode())
         result, deadline = "", time.monotonic() + TIMEOUT
         while not re.search(expected, result):
@@ -199,7 +199,7 @@ def test_fish_completes():
 
 
 @pytest.mark.real("kubectl")
-def test_it_is_a_plugin_of_kubectl():
+def test_command_works_as_a_kubectl_plugin():
     kubectl = shutil.which("kubectl")
     found = subprocess.run(
         [kubectl, "__complete", "arc-monitor", "pause", ""], capture_output=True, text=True, check=True

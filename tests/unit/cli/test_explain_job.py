@@ -1,4 +1,4 @@
-"""Why a job waits, where it runs and how it ended: the whole way from an address to the answer, in simulated time."""
+"""Why a job is queued, where it runs and how it ended: end to end from its URL to the answer, in simulated time."""
 
 import json
 from dataclasses import replace
@@ -33,7 +33,7 @@ def publish(here):
 
 
 FAULTS = [
-    # What is wrong, for how long the job has waited, the stage, words of the answer, words of the one step.
+    # The problem, the job's queue time, the stage, expected words in the answer, and expected words in the next step.
     ("runners_pending", {"cluster": EU}, 60, "blocked", "pods can't be scheduled", "get pods"),
     (
         "runners_pending",
@@ -69,7 +69,7 @@ FAULTS = [
 @pytest.mark.parametrize(
     ("fault", "args", "waited", "stage", "expected", "step"), FAULTS, ids=[str(one[:2]) for one in FAULTS]
 )
-async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stage, expected, step, tmp_path):
+async def test_queued_job_is_explained_by_its_cause(fault, args, waited, stage, expected, step, tmp_path):
     here = Here(tmp_path)
     here.world.faults.start(fault, **args)
     here.wait(60)
@@ -83,7 +83,7 @@ async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stag
     assert sum(map(is_command, place.step)) <= 1
 
 
-async def test_a_job_that_waits_for_people_names_them(tmp_path):
+async def test_job_that_waits_for_approval_names_the_reviewers(tmp_path):
     here = Here(tmp_path)
     place = await here.ask(here.queue(state=JobState.WAITING))
     assert (place.stage, place.stuck) == ("approval", True)
@@ -108,7 +108,7 @@ async def test_a_job_that_waits_for_its_concurrency_group_names_the_run_in_it(or
         assert place.unknown == ("which run is blocking the job",)
 
 
-async def test_no_runner_with_its_labels(tmp_path):
+async def test_job_without_a_runner_for_its_labels_is_explained(tmp_path):
     here = Here(tmp_path)
     place = await here.ask(here.queue("linx"))
     assert (place.stage, place.stuck) == ("not-served", True)
@@ -118,7 +118,7 @@ async def test_no_runner_with_its_labels(tmp_path):
     assert "GitHub-hosted runner" in place.sentence
 
 
-async def test_a_runner_group_that_does_not_let_it_in(tmp_path):
+async def test_job_without_access_to_the_runner_group_is_explained(tmp_path):
     here = Here(tmp_path)
     here.world.github.allow("arc-eu", "api")
     job = here.queue()
@@ -134,7 +134,7 @@ async def test_a_runner_group_that_does_not_let_it_in(tmp_path):
     assert "/settings/actions/runner-groups/" in place.step[-1]
 
 
-async def test_all_runners_are_busy(tmp_path):
+async def test_job_queued_behind_busy_runners_is_not_stuck(tmp_path):
     here = Here(tmp_path, max_runners=1)
     for _ in range(3):
         job = here.queue()
@@ -236,7 +236,7 @@ async def test_data_without_permission_is_unknown(tmp_path):
         await here.ask(job, address=f"{SERVER}/acme/web/actions/runs/1")
 
 
-async def test_a_cluster_that_does_not_respond_may_have_the_job(tmp_path):
+async def test_unreachable_cluster_may_have_the_job(tmp_path):
     here = Here(tmp_path)
     here.world.faults.start("region_dark", cluster=EU)
     job = here.queue()
@@ -289,7 +289,7 @@ async def test_nothing_is_sent_without_a_token_for_the_host(address, expected, m
 
 
 def queue(served, label):
-    """Queue a job; its web address."""
+    """Queue a job; return its URL."""
 
     def work(world):
         job = world.github.queue_job(world.github.repository("web"), label, 600.0)
@@ -298,7 +298,7 @@ def queue(served, label):
     return served.do(work)
 
 
-def test_the_command_with_a_configuration_and_without_one(served, tmp_path):
+def test_command_works_with_and_without_a_configuration(served, tmp_path):
     address = queue(served, "linx")
     with new_site(tmp_path, served) as site:
         result = site.run("explain", address)

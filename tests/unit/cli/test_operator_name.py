@@ -31,8 +31,8 @@ ACTING = {
 
 
 @pytest.mark.parametrize("error", [KeyError("getpwuid(): uid not found: 65532"), OSError("No username set")])
-def test_a_user_without_a_name_gives_commands_as_its_user_id(monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
-    """A container's user id need not stand in its passwd file; Python before 3.13 raises KeyError, later OSError."""
+def test_nameless_user_is_identified_by_user_id(monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
+    """A container's user id may be missing from its passwd file; Python before 3.13 raises KeyError, later OSError."""
 
     def no_name() -> str:
         raise error
@@ -43,7 +43,7 @@ def test_a_user_without_a_name_gives_commands_as_its_user_id(monkeypatch: pytest
     assert operator() == f"uid {os.getuid()} on arc-monitor-0"
 
 
-def test_the_name_that_is_given_comes_before_the_user_behind_sudo_and_the_user(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_given_name_takes_precedence_over_sudo_user_and_login_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SUDO_USER", raising=False)
     monkeypatch.setenv("LOGNAME", "arc-monitor")
     assert operator() == "arc-monitor"
@@ -64,7 +64,7 @@ def test_every_acting_command_takes_a_name() -> None:
 
 
 def as_nameless(*arguments: str) -> subprocess.CompletedProcess[str]:
-    """A command by a user id without a name, to whom only the files of the user who runs the tests are open."""
+    """Run a command as a nameless user id that can only access the files of the user who runs the tests."""
     user = ("unshare", "--user", f"--map-user={NAMELESS}", f"--map-group={NAMELESS}")
     environ = {"PATH": os.environ["PATH"]}
     done = subprocess.run(

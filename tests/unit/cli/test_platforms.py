@@ -1,4 +1,4 @@
-"""Commands that only read run without Unix's own modules, as on Windows; the others say what they need."""
+"""Read-only commands run without Unix-only modules, as on Windows; the others report what they need."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Commands start at once: each loads only what it needs. Counted in modules, as seconds say more of the machine."""
+"""Each command loads only what it needs, to start quickly. Measured in modules, as timings depend on the machine."""
 
 import json
 import re
@@ -43,7 +43,7 @@ def test_version_loads_only_the_small_modules_of_the_model() -> None:
     assert found <= {"errors", "member_name", "request", "signal", "text"}
 
 
-def test_the_help_loads_the_commands_alone() -> None:
+def test_help_loads_only_the_commands() -> None:
     found = loaded("--help")
     assert found & (SERVERS | {"msgspec", "pydantic", "rich", "sqlite3", "yaml"}) == set()
     assert {name for name in found if name.startswith("monitor.")} == {

@@ -48,7 +48,7 @@ def test_output_shows_what_would_be_decided_and_when(here: Here, flown: Path) ->
     assert "Nothing was changed" in result.out
 
 
-def test_as_data(here: Here, flown: Path) -> None:
+def test_json_output_lists_the_steps_of_the_pool(here: Here, flown: Path) -> None:
     result = here("explain", "linux", "--if", f"cluster={AWAY}:dark", "--config", str(flown), "-o", "json")
     steps = json.loads(result.out)
     assert {step["pool"] for step in steps} == {"linux"}

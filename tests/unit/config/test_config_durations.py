@@ -78,6 +78,6 @@ def test_a_duration_is_shown_in_whole_units(seconds: float, text: str) -> None:
 
 
 @given(st.integers(100, 366 * 86400 * 1000))
-def test_what_is_shown_is_read_back(milliseconds: int) -> None:
+def test_formatted_duration_parses_back(milliseconds: int) -> None:
     seconds = milliseconds / 1000
     assert parse_duration(format_duration(seconds)) == pytest.approx(seconds, abs=1e-6)

@@ -1,4 +1,4 @@
-"""What is made from the schema: the commented example, the JSON schema, and the effective values."""
+"""Outputs generated from the schema: the commented example, the JSON schema, and the effective values."""
 
 import re
 from typing import Any
@@ -31,7 +31,7 @@ def test_the_example_is_valid_and_changes_no_default() -> None:
 
 
 OTHERWISE = re.compile("#(token_env|app|parking_group|variable|last_resort|last_resort_cost|canary_organizations)")
-"""Keys that don't go with what the example says instead: another way to sign in, another gate, another kind of URL."""
+"""Keys that conflict with the example's choices: another way to sign in, another gate, another kind of URL."""
 
 
 @pytest.mark.parametrize("line", [line for line in UNWRITTEN if not OTHERWISE.search(line)])
@@ -47,7 +47,7 @@ EXAMPLES = re.compile(
 """Lines that show an example, because there is no default."""
 
 
-def test_defaults_that_are_shown_are_the_ones_that_hold() -> None:
+def test_shown_defaults_match_the_actual_defaults() -> None:
     written = example()
     for line in UNWRITTEN:
         if re.match(r"  #", line) and not EXAMPLES.search(line):
@@ -92,7 +92,7 @@ def test_the_json_schema_refuses_what_the_loader_refuses(extra: str) -> None:
         changed("linux:\n", "linux:\n    canary_repositories: [try]\n    canary_workflow: try/it.yaml@v1\n"),
     ],
 )
-def test_what_is_shown_is_read_back_as_the_same_settings(text: str) -> None:
+def test_shown_settings_parse_back_unchanged(text: str) -> None:
     settings = parse(text, SOURCE)
     assert parse(show(settings), SOURCE) == settings
 
@@ -100,12 +100,12 @@ def test_what_is_shown_is_read_back_as_the_same_settings(text: str) -> None:
 @pytest.mark.parametrize(
     "text", ["", "on", "a: b", "- x", "12:30", "a,b", "it's", "*x", "[", "#x", "~", "a #b", "1.5", "a:", "!x"]
 )
-def test_any_text_is_written_so_that_it_is_read_back(text: str) -> None:
+def test_any_text_survives_writing_and_parsing(text: str) -> None:
     assert read(f"key: {flow([text, {'k': text}])}\n").value == {"key": [text, {"k": text}]}
     assert yaml.safe_load(f"key: {flow(text)}") == {"key": text}
 
 
-def test_the_file_s_sections_are_the_documented_ones() -> None:
+def test_sections_of_the_file_match_the_documentation() -> None:
     assert list(Root.model_fields) == [
         "github",
         "clusters",

@@ -1,4 +1,4 @@
-"""What each gate strategy asks of the configuration, and the gates that come of it."""
+"""The configuration that each gate strategy requires, and the resulting gates."""
 
 import pytest
 from support.config.samples import MINIMAL, SOURCE, changed, problems
@@ -58,7 +58,7 @@ def pool(text: str) -> Pool:
         ),
     ],
 )
-def test_a_gate_is_known_by_what_its_strategy_acts_on(text: str, gate: GateRef, name: str) -> None:
+def test_gate_is_identified_by_the_object_that_its_strategy_changes(text: str, gate: GateRef, name: str) -> None:
     if text is MOVE:
         text = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: us-parked", text)
     assert (pool(text).member("eu").gate, str(gate)) == (gate, name)
@@ -80,7 +80,7 @@ def test_canaries_of_an_enterprise_are_organisations() -> None:
     assert pool(text).canary_repositories == {"acme-canary"}
 
 
-def test_only_a_connection_with_variables_asks_for_the_right_to_write_them() -> None:
+def test_only_a_connection_with_variables_needs_permission_to_write_them() -> None:
     assert [parse(text, SOURCE).connections["acme"].variables for text in (MINIMAL, MOVE_OK, VARIABLE)] == [
         False,
         False,
@@ -91,7 +91,7 @@ def test_only_a_connection_with_variables_asks_for_the_right_to_write_them() -> 
 HOSTED = changed("    members", "    last_resort: ubuntu-latest\n    members", VARIABLE)
 
 
-def test_a_last_resort_is_a_place_for_switches_and_no_member() -> None:
+def test_last_resort_is_a_switch_target_but_not_a_member() -> None:
     text = changed("ubuntu-latest\n", "ubuntu-latest\n    last_resort_cost: $0.006 a minute\n", HOSTED)
     linux = pool(text)
     assert [member.cluster for member in linux.members] == ["eu", "us"]
@@ -245,6 +245,6 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
     ],
 )
-def test_a_broken_rule_is_one_problem_at_its_place(text: str, expected: str) -> None:
+def test_broken_rule_is_reported_once_at_its_position(text: str, expected: str) -> None:
     (problem,) = problems(text)
     assert expected in problem

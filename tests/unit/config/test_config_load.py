@@ -1,4 +1,4 @@
-"""From text to settings: what is meant, and every problem at once with its place."""
+"""Parsing text into settings, and reporting all problems at once with their positions."""
 
 import re
 from pathlib import Path
@@ -73,7 +73,7 @@ def test_complete_file_is_parsed_into_its_values(monkeypatch: pytest.MonkeyPatch
     assert settings.store.sqlite == "/etc/arc/state/state.db"
 
 
-def test_what_is_not_written_is_the_model_s_default() -> None:
+def test_omitted_keys_get_the_models_defaults() -> None:
     settings = parse(MINIMAL, SOURCE)
     assert settings.fleet.timing == Timing()
     assert settings.fleet.thresholds == Thresholds()
@@ -85,7 +85,7 @@ def test_what_is_not_written_is_the_model_s_default() -> None:
 
 
 @pytest.mark.parametrize("section", ["timing", "defaults", "status_page", "log", "alertmanager", "store", "web"])
-def test_a_section_with_nothing_in_it_is_not_written(section: str) -> None:
+def test_empty_section_counts_as_omitted(section: str) -> None:
     assert parse(f"{MINIMAL}{section}:\n", SOURCE) == parse(MINIMAL, SOURCE)
 
 
@@ -113,7 +113,7 @@ def test_github_enterprise_server_has_no_status_page_unless_one_is_named() -> No
         ("quiet_start: 0, late: 1s, blind_hold: 0", Timing(quiet_start=0, late=1, blind_hold=0)),
     ],
 )
-def test_timing_follows_from_poll_and_lease_and_what_is_written_wins(timing: str, expected: Timing) -> None:
+def test_timing_is_derived_from_poll_and_lease_unless_set_explicitly(timing: str, expected: Timing) -> None:
     got = parse(f"{MINIMAL}timing: {{{timing}}}\n", SOURCE).fleet.timing
     for name in Timing.__slots__:
         assert getattr(got, name) == pytest.approx(getattr(expected, name), abs=0.001), name
@@ -165,7 +165,7 @@ def test_an_unknown_key_is_refused_without_a_value_too() -> None:
     ]
 
 
-def test_rules_are_tried_on_what_is_right() -> None:
+def test_rules_are_checked_on_the_valid_parts_of_an_invalid_file() -> None:
     text = changed("runner_group: arc-eu}", "runner_group: arc-eu, colour: red}") + "timing: {poll: 60s}\nlogg: 1\n"
     text = changed("cluster: us", "cluster: uss", text) + "web: {listen: x}\n"
     keys = [problem.split(": ")[1] for problem in problems(text)]
@@ -227,7 +227,7 @@ def test_wrong_value_names_what_was_expected(old: str, new: str, expected: str) 
 @pytest.mark.parametrize(
     "text", ["github:\n  acme: {}\n", "clusters: {}\npools: {}\ngithub: {}\n", "github:\nclusters:\n"]
 )
-def test_empty_parts_are_problems_and_no_crash(text: str) -> None:
+def test_empty_parts_are_reported_without_a_crash(text: str) -> None:
     assert problems(text)
 
 
@@ -246,7 +246,7 @@ def test_any_damage_to_a_file_is_reported_as_problems(data: st.DataObject) -> No
     assert parse(show(settings), SOURCE) == settings
 
 
-def test_a_token_in_the_wrong_place_is_refused_and_never_repeated() -> None:
+def test_misplaced_token_is_refused_and_never_printed() -> None:
     token = "ghp_0123456789abcdefghijABCDEFGHIJ012345"
     for key in ("token_file", "token_env"):
         (problem,) = problems(changed("token_file: token", f"{key}: {token}"))
@@ -261,7 +261,7 @@ def test_a_token_in_the_wrong_place_is_refused_and_never_repeated() -> None:
 @pytest.mark.parametrize(
     "secret", ["https://hooks.slack.com/services/T0/B0/x0123456789", "0123456789abcdef0123456789abcdef"]
 )
-def test_a_secret_in_place_of_its_file_is_refused_and_never_repeated(secret: str) -> None:
+def test_secret_in_place_of_its_file_is_refused_and_never_printed(secret: str) -> None:
     (problem,) = problems(MINIMAL + f"notify: {{pagerduty: {{key_file: '{secret}'}}}}\n")
     assert "notify.pagerduty.key_file: expected a file path" in problem
     assert "0123456789" not in problem
@@ -281,7 +281,7 @@ def test_a_file_is_read_and_its_paths_are_relative_to_it(tmp_path: Path, monkeyp
     assert settings.connections["acme"].token_file == str(tmp_path / "conf" / "token")
 
 
-def test_files_that_can_t_be_read_are_problems_too(tmp_path: Path) -> None:
+def test_unreadable_file_is_reported_as_a_problem(tmp_path: Path) -> None:
     missing = tmp_path / "missing.yaml"
     with pytest.raises(ConfigError, match=r"missing\.yaml:1:1: can't read the file: No such file"):
         load(missing)

@@ -1,4 +1,4 @@
-"""A configuration read while we run: what it may change, what waits, what stays; when a file counts as new."""
+"""Reloading the configuration: which changes apply, wait or need a restart, and when a file counts as changed."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -48,7 +48,7 @@ def test_other_keys_apply_despite_restart_only_keys() -> None:
     assert fit == replace(RUNNING, log=wanted.log)
 
 
-def test_a_lease_that_stays_must_go_with_a_poll_that_changes() -> None:
+def test_new_poll_interval_must_fit_the_running_lease() -> None:
     wanted = parse(f"{MINIMAL}timing: {{poll: 50s, lease: 5m}}\n", SOURCE)
     with pytest.raises(Permanent, match=r"current timing\.lease \(1m\), which only changes on restart"):
         applicable(RUNNING, wanted)
@@ -69,7 +69,7 @@ WAITS = {
 
 
 @pytest.mark.parametrize(("text", "waits"), WAITS.values(), ids=list(WAITS))
-def test_a_switch_that_runs_goes_on_where_it_began(text: str, waits: bool) -> None:
+def test_reload_waits_for_a_running_switch_that_it_affects(text: str, waits: bool) -> None:
     wanted = parse(text, SOURCE)
     switch = replace(intent("i-1"), pools=("linux",))
     assert awaited(RUNNING, wanted, (switch,)) == ("switch i-1 is in progress for pool linux" if waits else "")
@@ -94,7 +94,7 @@ def test_change_counts_once_the_file_is_stable(tmp_path: Path) -> None:
 
 
 def test_change_during_startup_is_detected(tmp_path: Path) -> None:
-    """Between the reading and the first look a socket is opened and a store, which may take seconds."""
+    """Between loading the file and the first check, opening the socket and the store may take seconds."""
     path = tmp_path / "config.yaml"
     path.write_text(MINIMAL)
     read = load(path)
@@ -105,7 +105,7 @@ def test_change_during_startup_is_detected(tmp_path: Path) -> None:
     assert [file.changed(), file.changed(), file.changed()] == [False, True, False]
 
 
-def test_a_link_that_leads_elsewhere_is_a_change(tmp_path: Path) -> None:
+def test_symlink_with_a_new_target_is_a_change(tmp_path: Path) -> None:
     """As the kubelet renews a mounted ConfigMap: the file's link stays, the folder's link is replaced."""
     for name in ("one", "two"):
         (tmp_path / name).mkdir()

@@ -143,12 +143,12 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         (MINIMAL + "timing: {freshness: 15s}\n", "timing.freshness: freshness (15s) must be longer than poll (15s)"),
     ],
 )
-def test_a_broken_rule_is_one_problem_at_its_place(text: str, expected: str) -> None:
+def test_broken_rule_is_reported_once_at_its_position(text: str, expected: str) -> None:
     (problem,) = problems(text)
     assert expected in problem
 
 
-def test_of_many_problems_alike_the_first_are_printed_with_the_count_of_the_rest() -> None:
+def test_many_similar_problems_print_the_first_few_and_count_the_rest() -> None:
     clusters = "".join(f"  c{number}: {{context: c{number}}}\n" for number in range(50))
     pools = "".join(f"  p{number}: {{members: [{{cluster: x, runner_group: g}}]}}\n" for number in range(50))
     messages = problems(changed("pools:\n", f"{clusters}pools:\n{pools}") + "logg: {}\n")
@@ -160,7 +160,7 @@ def test_of_many_problems_alike_the_first_are_printed_with_the_count_of_the_rest
     assert "logg: unknown key" in messages[MOST_ALIKE]
 
 
-def test_what_is_written_twice_counts_once() -> None:
+def test_duplicate_entry_counts_once() -> None:
     text = changed("token_file: token", "token_file: token, sentinel_repositories: [acme/web, web, Web, api]")
     text = changed(LINUX, "  linux:\n    canary_repositories: [c, acme/C]\n", text)
     text = changed("{context: eu}", "{context: eu, runner_namespaces: [arc, arc]}", text)

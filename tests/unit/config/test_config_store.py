@@ -1,4 +1,4 @@
-"""Where what is remembered lies: a file unless written otherwise, or a place in Kubernetes, and never both."""
+"""Where state is stored: in a file by default, or in Kubernetes, but never both."""
 
 import pytest
 from support.config.samples import MINIMAL, SOURCE, problems
@@ -58,7 +58,7 @@ def test_invalid_store_is_reported(section: str, expected: str) -> None:
     assert any(expected in problem for problem in problems(MINIMAL + section)), problems(MINIMAL + section)
 
 
-def test_a_lease_that_is_too_short_beside_kubernetes_will_do_for_a_file() -> None:
+def test_file_store_allows_a_shorter_lease_than_kubernetes() -> None:
     assert parse(f"{MINIMAL}timing: {{poll: 1s, request_timeout: 10s, lease: 22s}}\n", SOURCE).store.sqlite
     assert parse(f"{MINIMAL}timing: {{poll: 1s, request_timeout: 10s, lease: 27s}}\n{OURS}", SOURCE).store.kubernetes
 

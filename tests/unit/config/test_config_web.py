@@ -23,7 +23,7 @@ web:
 """
 
 
-def test_every_key() -> None:
+def test_every_web_key_is_parsed_and_shown() -> None:
     settings = parse(MINIMAL + WHOLE, SOURCE)
     assert settings.web == WebSettings(
         "0.0.0.0",  # noqa: S104 - only a name here
@@ -59,7 +59,7 @@ def test_invalid_web_settings_are_rejected(web: str, expected: str) -> None:
         parse(f"{MINIMAL}web: {web}\n", SOURCE)
 
 
-def test_webhooks_do_not_come_in_where_metrics_are() -> None:
+def test_webhooks_cannot_share_the_metrics_address() -> None:
     text = f"{MINIMAL}web: {{metrics_listen: '127.0.0.1:9700'}}\nwebhook: {{secret_file: a, listen: '127.0.0.1:9700'}}"
     with pytest.raises(ConfigError, match=r"webhook.listen: address already used in the 'web' section"):
         parse(text, SOURCE)

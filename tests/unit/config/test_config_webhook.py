@@ -1,4 +1,4 @@
-"""Where webhooks come in, and the keys of an App that take each other's place."""
+"""The webhook address, and the private keys of an App during rotation."""
 
 import pytest
 from support.config.samples import MINIMAL, SOURCE
@@ -23,14 +23,14 @@ def test_a_receiver_has_a_secret_and_an_address_and_is_for_every_connection() ->
     assert parse(show(settings), SOURCE) == settings
 
 
-def test_webhooks_come_in_on_an_address_of_their_own() -> None:
+def test_webhooks_need_their_own_address() -> None:
     with pytest.raises(
         ConfigError, match=r"webhook.listen: address already used in the 'web' section; use a different one"
     ):
         parse(f"{MINIMAL}web: {{listen: '127.0.0.1:9700'}}\n{HOOK}", SOURCE)
 
 
-def test_keys_that_take_each_others_place() -> None:
+def test_further_app_key_files_are_parsed_and_shown() -> None:
     app = "app: {id: Iv1, installation: 7, private_key_file: one.pem, further_key_files: [two.pem]}"
     settings = parse(MINIMAL.replace("token_file: token", app), SOURCE)
     (access,) = settings.connections.values()

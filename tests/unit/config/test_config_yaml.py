@@ -1,4 +1,4 @@
-"""The YAML reader: everything stays what was written, and what YAML lets pass silently is a flaw."""
+"""The YAML reader: values stay as written, and mistakes that YAML silently accepts are reported."""
 
 import pytest
 from hypothesis import given
@@ -15,7 +15,7 @@ def test_a_plain_scalar_stays_text(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "~", "null"])
-def test_nothing_is_none_unless_it_is_quoted(text: str) -> None:
+def test_null_value_is_none_unless_quoted(text: str) -> None:
     assert read(f"key: {text}\n").value == {"key": None}
     assert read(f"key: '{text}'\n").value == {"key": text}
 
@@ -28,7 +28,7 @@ def test_names_that_look_like_other_yaml_types_stay_names(name: str) -> None:
     assert settings.fleet.clusters[name].region == name
 
 
-def test_every_value_has_its_place() -> None:
+def test_every_value_has_its_position() -> None:
     document = read("a:\n  b: [x, yy]\n")
     assert document.place(("a",)) == Place(1, 1)
     assert document.place(("a", "b")) == Place(2, 6)
@@ -49,7 +49,7 @@ def test_every_value_has_its_place() -> None:
         ("[" * 50_000, "1:51: nested more than 50 levels deep"),
     ],
 )
-def test_what_is_no_configuration_at_all_is_one_problem(text: str, expected: str) -> None:
+def test_text_that_is_not_a_configuration_is_one_problem(text: str, expected: str) -> None:
     (problem,) = problems(text)
     assert problem.endswith(expected)
 
@@ -81,14 +81,14 @@ def test_ambiguous_yaml_is_rejected_at_its_position(extra: str, expected: str) -
     assert any(problem.startswith(expected) for problem in problems(MINIMAL + extra)), problems(MINIMAL + extra)
 
 
-def test_top_level_keys_of_the_operator_hold_anchors() -> None:
+def test_top_level_x_keys_can_hold_anchors() -> None:
     settings = parse(f"x-log: &log {{level: warning, any: thing}}\n{MINIMAL}log: {{level: warning}}\n", "c.yaml")
     assert settings.log.level == "warning"
     settings = parse(f"x-often: &often {{poll: 20s}}\n{MINIMAL}timing: {{<<: *often}}\n", "c.yaml")
     assert settings.fleet.timing.poll == 20.0
 
 
-def test_anchors_and_merge_keys_repeat_what_they_name() -> None:
+def test_anchors_and_merge_keys_are_resolved() -> None:
     text = """\
 pools:
   linux: &linux {mode: &mode auto, cooldown: 1h}

@@ -1,4 +1,4 @@
-"""YAML as people save it is read; what passes a limit, or looks like something else, is named with its place."""
+"""YAML is read however it was saved; input over a limit or in another format is reported with its position."""
 
 import pytest
 
@@ -56,7 +56,7 @@ def test_a_file_is_read_however_an_editor_saves_it(encoding: str, end: str) -> N
         (b"a: 1\nb: \xe9", 2, 1, "file is not valid UTF-8; save it as UTF-8"),
     ],
 )
-def test_what_is_refused_is_named_with_its_place(text: str | bytes, line: int, column: int, message: str) -> None:
+def test_refused_input_is_reported_with_its_position(text: str | bytes, line: int, column: int, message: str) -> None:
     with pytest.raises(YamlError) as caught:
         load(text)
     assert (caught.value.line, caught.value.column, caught.value.message) == (line, column, message)

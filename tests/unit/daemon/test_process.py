@@ -30,7 +30,7 @@ def test_command_executes_itself_to_restart(monkeypatch: pytest.MonkeyPatch, *, 
 @pytest.mark.anyio
 @pytest.mark.parametrize(("set_back", "anew"), [(600.0, False), (86400.0, True)])
 async def test_daemon_restarts_when_the_clock_is_set_far_back(monkeypatch, set_back, anew) -> None:
-    """Its own clock would have to wait for days; a smaller step it waits for."""
+    """The daemon's clock would have to wait for days to catch up; it does wait out a smaller step."""
     stop, offsets = asyncio.Event(), iter([0.0, 0.0, -set_back])
 
     def offset() -> float:
@@ -44,7 +44,7 @@ async def test_daemon_restarts_when_the_clock_is_set_far_back(monkeypatch, set_b
     assert await process._wait_for_stop(stop) is anew
 
 
-def test_a_thread_that_hangs_does_not_keep_the_process() -> None:
+def test_hanging_thread_does_not_block_process_exit() -> None:
     """Such as one that reads a file on a dead network drive."""
     program = """
 import asyncio, threading

@@ -1,4 +1,4 @@
-"""What is desired of a pool about which nothing was decided yet."""
+"""The desired state of a pool that has no decision yet."""
 
 import pytest
 from support.decide.scene import EU, US, Scene, pool

@@ -1,4 +1,4 @@
-"""When a switch's stranded jobs are looked for, and what is written down of them, as tables."""
+"""When a switch's stranded jobs are searched for, and what is stored about them, as tables."""
 
 from dataclasses import replace
 from typing import Any

@@ -1,4 +1,4 @@
-"""What a person may ask for beside a switchover, what is refused by name, and what comes round by itself."""
+"""Operator requests other than a switchover, the reasons for refusing them, and scheduled actions."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -24,7 +24,7 @@ def drill_of(scene: Scene) -> Move:
     return drilling(scene.fleet, scene.fleet.pools[LINUX], "", scene.assessment, scene.with_states(), NOW)
 
 
-def test_a_drill_opens_the_standby_and_shuts_nothing() -> None:
+def test_drill_opens_the_standby_and_closes_nothing() -> None:
     wanted = drill_of(Scene())
     assert (wanted.target, wanted.source, [str(gate) for gate in wanted.opens], wanted.shuts) == (
         (US,), (), ["acme/arc-us"], (),
@@ -96,7 +96,7 @@ def test_drill_refusal_reports_a_recent_recovery() -> None:
         # NOW is 13:46: a drill that ended at 14:00 a week ago is due in the same window again.
         ({"drill_every": 7 * 24 * HOUR, "drill_window": "13:00-15:00"}, NOW - 7 * 24 * HOUR + 800.0, True),
         ({"drill_every": 7 * 24 * HOUR, "drill_window": "13:00-15:00"}, NOW - 6 * 24 * HOUR, False),
-        # A window that is open most of the day makes no second drill of it.
+        # A window that is open most of the day doesn't cause a second drill.
         ({"drill_every": 24 * HOUR, "drill_window": "06:00-22:00"}, NOW - 7 * HOUR, False),
     ],
 )
@@ -108,7 +108,7 @@ def test_scheduled_drill_starts_when_due(changes: dict[str, object], drilled_at:
 
 
 def test_drill_is_not_scheduled_if_a_sharing_pool_is_not_in_auto_mode() -> None:
-    """It would wait for ever, and keep every failover waiting."""
+    """The drill would wait forever and block every failover."""
     drilled = Policy(mode=Mode.AUTO, drill_every=HOUR)
     scene = Scene(pools=(pool(policy=drilled), pool("windows", Policy(mode=Mode.PROPOSE))))
     assert due_drill(scene.fleet, scene.assessment, scene.with_states(), NOW) is None
@@ -117,7 +117,7 @@ def test_drill_is_not_scheduled_if_a_sharing_pool_is_not_in_auto_mode() -> None:
 
 
 def left(**changes: object) -> Scene:
-    """After a failover to us-east; eu-west has been well for a day and more."""
+    """After a failover to us-east; eu-west has been healthy for more than a day."""
     fence = Fence(EU, "s-1", NOW - 30 * HOUR, "no runner starts")
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.AUTO, failback=Failback.AUTO, **changes)),))  # type: ignore[arg-type]
     scene.states[LINUX] = PoolState(LINUX, 1, (US,), (fence,))
@@ -221,7 +221,7 @@ def test_active_active_member_rejoins_with_automatic_failback() -> None:
         pytest.param(Policy(mode=Mode.PROPOSE, serve=Serve.ALL), False, id="the gate would open"),
     ],
 )
-def test_a_member_that_was_left_for_a_rollout_is_not_fenced_after_it(policy_: Policy, *, returns: bool) -> None:
+def test_member_that_was_left_during_a_rollout_is_not_fenced_afterwards(policy_: Policy, *, returns: bool) -> None:
     scene = Scene(pools=(pool(policy=policy_),))
     fence = Fence(EU, "s-1", NOW - 600, "a rollout", code="ScaleSetRollout")
     scene.states[LINUX] = PoolState(LINUX, 1, (US,), (fence,))

@@ -1,4 +1,4 @@
-"""Each block alone keeps a switch from beginning, and nothing but the blocks does."""
+"""Each block alone prevents a switch, and nothing else does."""
 
 from collections.abc import Callable
 

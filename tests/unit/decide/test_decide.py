@@ -1,4 +1,4 @@
-"""What is decided for a pool: who moves where, what is asked first, and what leaves it as it is."""
+"""Decisions for a pool: where it fails over, what needs approval, and what changes nothing."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -29,7 +29,7 @@ from monitor.model.switch import Phase, PoolState, Proposal
 from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, Reaction, SubjectKind
 
 
-def test_a_confirmed_fault_with_a_ready_target_begins_a_switch() -> None:
+def test_confirmed_failure_with_a_ready_target_begins_a_switch() -> None:
     decision = decided(Scene().fail())
     assert decision.kind is DecisionKind.SWITCH
     assert (decision.source, decision.target, decision.blocks) == ((EU,), (US,), ())
@@ -76,7 +76,7 @@ def test_pool_in_propose_mode_is_not_moved_with_another() -> None:
 
 
 @pytest.mark.parametrize(("readings", "moves"), [(1, False), (2, True)])
-def test_a_member_that_has_just_recovered_is_not_left_alone_at_once(readings: int, moves: bool) -> None:
+def test_just_recovered_member_does_not_become_the_only_open_one_at_once(readings: int, moves: bool) -> None:
     scene = with_policy(mode=Mode.AUTO, serve=Serve.ALL)(Scene()).fail()
     scene.states["linux"], scene.gates[SPARE] = PoolState("linux", 0, (EU, US)), GateState.OPEN
     failed = verdict(SubjectKind.MEMBER, SPARE, Health.FAILED)
@@ -91,7 +91,7 @@ def test_degraded_but_ready_target_is_used() -> None:
     assert decided(scene).kind is DecisionKind.SWITCH
 
 
-def test_a_healthy_target_is_preferred_to_a_troubled_one() -> None:
+def test_healthy_target_is_preferred_to_a_degraded_one() -> None:
     scene = Scene(pools=(pool(groups=("arc-eu", "arc-us", "arc-ap"), clusters=(EU, US, AP)),)).fail()
     assert decided(scene).target == (US,)
     scene.put(verdict(SubjectKind.MEMBER, SPARE, Health.DEGRADED))
@@ -145,7 +145,7 @@ def test_pools_that_share_a_gate_move_together_when_both_fail() -> None:
     assert decision.scope == ("windows",)
 
 
-def test_an_unready_sharer_blocks() -> None:
+def test_unready_pool_behind_the_same_gate_blocks_the_failover() -> None:
     scene = Scene(pools=(pool(), pool("windows"))).fail().fail(f"windows@{EU}")
     scene.ready[f"windows@{US}"] = False
     assert [block.code for block in decided(scene).blocks] == [BlockCode.NO_READY_TARGET]
@@ -208,7 +208,7 @@ def test_the_phase_before_a_switch_follows_the_table(spoil: Callable[[Scene], Sc
 
 
 def test_the_order_of_the_configuration_decides_nothing() -> None:
-    """Of two pools that fail in two regions at once one moves, and it is always the same one."""
+    """If two pools fail in two regions at once, one fails over, and it is always the same one."""
     there = pool("windows", groups=("win-eu", "win-us"))
     scene = Scene(pools=(pool(), there)).fail().fail(f"windows@{US}")
     scene.states["windows"] = PoolState("windows", 0, (US,))

@@ -1,4 +1,4 @@
-"""Who loses and who gets jobs when gates move: in all clusters, of all pools, by the gates alone."""
+"""Which members lose or gain jobs when gates change, across all clusters and pools, based only on the gates."""
 
 from dataclasses import replace
 
@@ -74,14 +74,14 @@ def test_a_failing_pool_is_not_left_with_another_failing_member(other: Health) -
 
 
 def test_source_cluster_is_not_a_target() -> None:
-    """Its standby there is behind the gate that opens, and idle, so that its own fault can't be seen."""
+    """Its standby there is behind the gate that opens, and is idle, so its own failure isn't visible."""
     scene = scene_with("arc-eu", "arc-us", clusters=(AP, EU))
     scene.gates[f"builds@{EU}"] = GateState.SHUT
     assert decided(scene).cut_off == (BUILDS,)
 
 
 def test_effect_follows_the_actual_gates_and_not_the_desired_state() -> None:
-    """The pool should be served elsewhere, and is served here alone."""
+    """The pool should be active elsewhere, but is active only here."""
     scene = scene_with("arc-eu", "arc-ap", clusters=(AP, "ap-2"))
     scene.states["builds"] = PoolState("builds", 3, ("ap-2",))
     scene.gates["builds@ap-2"] = GateState.SHUT
@@ -140,8 +140,8 @@ def test_refusal_names_the_member_that_is_cut_off() -> None:
     assert losses(scene.fleet, wanted, scene.assessment) == {}
 
 
-def test_shutting_one_gate_shuts_no_other_one() -> None:
-    """Two active/active pools, each in the group of the other one's cluster: only the sick member's group is shut."""
+def test_closing_one_gate_closes_no_other() -> None:
+    """Two active/active pools, each in the group of the other's cluster: only the unhealthy member's group closes."""
     policy = Policy(mode=Mode.AUTO, serve=Serve.ALL)
     crossed = pool("builds", policy, groups=("arc-us", "arc-eu"), clusters=(EU, US))
     scene = Scene(pools=(pool(policy=policy), crossed)).fail(f"builds@{EU}")
@@ -177,7 +177,7 @@ def test_active_active_keeps_a_gate_that_another_pool_needs() -> None:
         ),
     ],
 )
-def test_scale_sets_of_no_pool_are_proposed_by_name(
+def test_unmanaged_scale_sets_that_would_be_cut_off_are_named_in_a_proposal(
     there: dict[str, tuple[UnmanagedScaleSet, ...]], named: tuple[str, ...]
 ) -> None:
     scene = Scene().fail()

@@ -1,4 +1,4 @@
-"""Pools that can't switch as their mode says are named before a region fails, as ``decide`` would block them then."""
+"""Pools that can't switch as their mode promises are reported before an outage, as ``decide`` would block them then."""
 
 import pytest
 from support.decide.scene import AP, EU, NOW, US, Scene, decided, fleet, pool
@@ -75,7 +75,7 @@ def test_forecast_matches_the_decision_when_the_cluster_fails(name: str) -> None
             assert decision.blocks[0].sentence in found[one.name].sentence
 
 
-def test_a_scale_set_of_no_pool_counts_where_it_would_lose_its_jobs() -> None:
+def test_unmanaged_scale_set_counts_if_it_would_lose_its_jobs() -> None:
     beside, gone = UnmanagedScaleSet("builds", US, healthy=True), UnmanagedScaleSet("builds", EU, healthy=True)
     assert obstacles(fleet(), None, {GROUP: (gone,)}) == {}
     assert "builds in us-east" in obstacles(fleet(), None, {GROUP: (beside,)})["linux"].sentence

@@ -246,7 +246,7 @@ def test_a_total_loss_does_not_use_up_the_limits_of_the_next_failover() -> None:
     assert (decided(given).kind, decided(given).target) == (SWITCH, (US,))
 
 
-def test_a_region_that_fails_right_after_its_return_is_left_without_waiting() -> None:
+def test_region_that_fails_right_after_failback_fails_over_without_waiting() -> None:
     given = scene().fail()
     DOWN(given)
     back = switch(600.0, HOSTED, EU, SwitchKind.FAILBACK)

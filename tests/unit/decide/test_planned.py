@@ -1,4 +1,4 @@
-"""What a person may ask for, and what the proof of the target says to it."""
+"""Planned switches by an operator, and which of the target's readiness checks block them."""
 
 from dataclasses import replace
 
@@ -13,7 +13,7 @@ from monitor.model.verdict import Assessment, Check, Readiness
 
 
 def after_a_failover(scene: Scene, *failing: str) -> Assessment:
-    """The pool has left one cluster for the other one; there, these checks fail."""
+    """The pool has failed over to the other cluster, where these checks fail."""
     scene.states["linux"] = PoolState("linux", 1, (US,), (Fence(EU, "s-1", NOW - 900, "it was dark"),))
     checks = (
         Check("listener", "listener" not in failing, "the listener", NOW),
@@ -31,7 +31,7 @@ def test_fence_does_not_block_a_planned_switchover() -> None:
 
 
 def test_forced_failover_does_not_warn_about_a_pool_that_only_shares_the_target_gate() -> None:
-    """It has no member in the cluster that is left."""
+    """The pool has no member in the source cluster."""
     elsewhere = pool("windows", groups=("arc-ap", "arc-us"), clusters=(AP, US))
     scene = Scene(pools=(pool(), elsewhere), states={"windows": PoolState("windows", 0, (AP,))}).fail()
     wanted = forced(scene.fleet, scene.pools[0], US, scene.assessment, scene.with_states())

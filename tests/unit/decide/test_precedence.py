@@ -1,4 +1,4 @@
-"""Which of many switches goes first: where most users wait."""
+"""The order of concurrent switches: the one with the most queued jobs goes first."""
 
 from dataclasses import replace
 
@@ -45,7 +45,7 @@ ORDERS = {
 
 
 @pytest.mark.parametrize("name", ORDERS)
-def test_in_order(name: str) -> None:
+def test_switches_are_sorted_by_precedence(name: str) -> None:
     intents, wanted = ORDERS[name]
     impact = {"many": (9, -NOW), "few": (1, -NOW), "long": (1, -NOW + 50)}
     assert [one.id for one in in_order(tuple(intents), impact)] == wanted

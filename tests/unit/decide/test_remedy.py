@@ -1,4 +1,4 @@
-"""What an operator is told to do while jobs wait: a command whose request would be accepted."""
+"""The remedy shown to an operator while jobs are queued: a command whose request would be accepted."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -25,7 +25,7 @@ def paused(seconds: float) -> Change:
 
 
 def left(kind: SwitchKind = SwitchKind.FAILOVER, *, known: bool = True) -> Change:
-    """The standby was left by an earlier switch and is kept shut."""
+    """The standby was the source of an earlier switch and is disabled."""
     switch = replace(intent(created_at=NOW - 2 * HOUR, outcome=Outcome.DONE), source=(US,), target=(EU,))
 
     def change(scene: Scene) -> None:
@@ -73,7 +73,7 @@ def test_the_remedy_is_a_command_that_works_now(name: str) -> None:
     assert decided(scene).remedy == expected
 
 
-def test_a_suspected_fault_has_no_remedy_yet() -> None:
+def test_unconfirmed_failure_has_no_remedy_yet() -> None:
     scene = Scene().fail()
     policy(mode=Mode.OBSERVE)(scene)
     suspect = scene.verdicts[next(one for one in scene.verdicts if one.name == f"linux@{EU}")]
@@ -96,7 +96,7 @@ def test_a_pool_that_is_open_in_several_clusters_leaves_the_failed_one() -> None
         (("gpu-eu", "gpu-us"), ("arm",), ""),  # a healthy pool is open there, too
     ],
 )
-def test_one_command_moves_all_pools_that_wait_and_no_other(
+def test_one_command_switches_all_pools_with_queued_jobs_and_no_others(
     groups: tuple[str, str], others: tuple[str, ...], expected: str
 ) -> None:
     watched = Policy(mode=Mode.OBSERVE)

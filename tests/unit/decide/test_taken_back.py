@@ -1,4 +1,4 @@
-"""A switch whose target fails is taken back at once: the limits for automatic switches must not hold it up."""
+"""A switch whose target fails is rolled back at once: the limits for automatic switches must not delay it."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from monitor.model.verdict import DecisionKind, GateState
 FAILING = f"linux@{EU}"
 HOUR = 3600.0
 LEFT = intent(created_at=NOW - 1.5 * HOUR)
-"""The failover that came before the return."""
+"""The failover that preceded the failback."""
 
 
 def moved(kind=SwitchKind.FAILBACK, ago=300.0, **changes):
@@ -41,7 +41,7 @@ def moved(kind=SwitchKind.FAILBACK, ago=300.0, **changes):
         pytest.param((LEFT, moved(ago=0.5 * HOUR, source=(AP,))), [], id="to another member than it came from"),
     ],
 )
-def test_which_switches_limit_the_next_failover(switches, blocks):
+def test_only_some_earlier_switches_limit_the_next_failover(switches, blocks):
     scene = Scene().fail()
     situation = replace(scene.with_states(), intents=switches)
     served = replace(scene.assessment, last_job_at={FAILING: NOW - 100.0})
@@ -72,7 +72,7 @@ def test_after_a_rollback_only_the_same_target_has_to_wait(tried, blocks):
     assert (decision.target, [block.code for block in decision.blocks]) == ((AP,), blocks)
 
 
-def test_an_active_active_member_that_fails_after_its_return_is_shut_at_once():
+def test_active_active_member_that_fails_after_failback_is_closed_at_once():
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.AUTO, serve=Serve.ALL)),)).fail()
     scene.states["linux"] = PoolState("linux", 2, (EU, US))
     scene.gates[f"linux@{US}"] = GateState.OPEN
@@ -83,7 +83,7 @@ def test_an_active_active_member_that_fails_after_its_return_is_shut_at_once():
 
 
 @pytest.mark.parametrize("failed", [False, True])
-def test_only_an_operator_tries_a_failed_return_again(failed):
+def test_only_an_operator_retries_a_failed_failback(failed):
     own = pool(policy=Policy(mode=Mode.AUTO, failback=Failback.AUTO))
     fence = Fence(EU, "s-1", NOW - 30 * HOUR, "no runner starts", failed_return=failed)
     assert (failback_target(own, PoolState("linux", 1, (US,), (fence,))) is None) is failed

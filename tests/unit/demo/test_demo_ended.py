@@ -1,4 +1,4 @@
-"""A demo that is ended by a signal says so, unless its story was over and it only served."""
+"""A demo that is stopped by a signal reports it, unless its story had finished and it was only serving the page."""
 
 import asyncio
 import os

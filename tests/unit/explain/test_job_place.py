@@ -1,4 +1,4 @@
-"""Where a job is: one case for each thing that it may wait for, and for each way to end."""
+"""Where a job is: one case for each reason to be queued, and for each way to end."""
 
 import shlex
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Which scale sets may take a job: GitHub's rule for labels, and what is not known of it."""
+"""Which scale sets may take a job: GitHub's rule for labels, and the cases where the result is unknown."""
 
 from collections.abc import Mapping
 
@@ -56,7 +56,7 @@ def test_a_scale_set_takes_a_job_when_it_has_every_label(asked: list[str], fit: 
     ],
     ids=["nothing read", "named", "a group alone", "as its pool's others", "a pool that was not read"],
 )
-def test_labels_that_were_not_read_leave_open_what_fits(
+def test_unread_labels_leave_the_match_unknown(
     labels: Mapping[str, frozenset[str] | None], asked: list[str], fit: set[str], unread: set[str]
 ) -> None:
     found = JobRouting.of(POOLS, labels).candidates(asked)

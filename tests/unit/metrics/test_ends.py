@@ -1,4 +1,4 @@
-"""What metrics say of ended switches only ever grows, though the store forgets."""
+"""Metrics of ended switches only increase, even when the store prunes them."""
 
 from dataclasses import replace
 

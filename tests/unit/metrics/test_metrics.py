@@ -1,4 +1,4 @@
-"""Metrics: the bytes are what the library would write, names and labels are as documented, nothing unknown is zero."""
+"""Metrics: output matches the client library, names and labels are as documented, and unknown values are never zero."""
 
 import gzip
 import re
@@ -302,7 +302,7 @@ def test_ephemeral_runners_and_arbitrary_reasons_add_no_series() -> None:
 
 
 def full(status: Status, troubles: int = 30) -> Status:
-    """Every member with all that can be read of it, and each runner in trouble for a reason of its own."""
+    """Every member with all data that can be read, and each runner failing for a different reason."""
     clusters, readings = {}, []
     for name, seen in status.snapshot.clusters.items():
         found = tuple(
@@ -321,7 +321,7 @@ def full(status: Status, troubles: int = 30) -> Status:
     return replace(status, snapshot=replace(status.snapshot, clusters=clusters, github=github))
 
 
-def test_only_drift_that_is_known_has_a_sample() -> None:
+def test_only_failed_drift_checks_have_a_sample() -> None:
     status = sample.all_healthy()
     checks = tuple(Check(name, passed, "", None) for name, passed in (("a", True), ("b", False), ("c", None)))
     drifted = replace(status, assessment=replace(status.assessment, drift={"east-1": checks}))

@@ -39,8 +39,8 @@ def test_releases_are_in_order() -> None:
     ("version", "refused_since"),
     [("2.330.0", "2026-03-16"), ("2.331.0", "2026-04-29"), ("2.333.1", "2026-06-23"), ("2.336.0", "2026-11-05")],
 )
-def test_estimates_fit_the_days_on_which_github_ended_versions(version: str, refused_since: str) -> None:
-    """actions/runner#4305 and #4392, namecheap/ec2-github-runner 3.0.2, and what the endpoint said of 2.336.0."""
+def test_estimates_match_githubs_actual_end_dates(version: str, refused_since: str) -> None:
+    """actions/runner#4305 and #4392, namecheap/ec2-github-runner 3.0.2, and what the endpoint returned for 2.336.0."""
     end, real = estimated_end(version), datetime.fromisoformat(refused_since).replace(tzinfo=UTC).timestamp()
     assert end is not None
     assert end.at is not None

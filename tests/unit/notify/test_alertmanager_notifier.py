@@ -140,7 +140,7 @@ def names(status: Status) -> set[str]:
     return {alert.labels["alertname"] for alert in alerts_of(status, {}, status.at)}
 
 
-def test_a_short_fault_sends_no_alert() -> None:
+def test_brief_problem_sends_no_alert() -> None:
     assert names(samples.suspect()) == set()
 
 
@@ -155,7 +155,7 @@ def severities(code: str, health: Health) -> list[str]:
     return [alert.labels["severity"] for alert in alerts_of(changed, {}, status.at) if "code" in alert.labels]
 
 
-def test_faults_that_can_be_repaired_in_place_alert_before_the_switch() -> None:
+def test_problems_that_can_be_repaired_in_place_alert_before_the_switch() -> None:
     assert severities("ListenerPodMissing", Health.HEALTHY) == ["ticket"]
     assert severities("ListenerPodMissing", Health.DEGRADED) == ["ticket"]
     assert severities("ListenerPodMissing", Health.FAILED) == ["page"]
@@ -189,8 +189,8 @@ def test_an_alert_for_a_proposal_has_its_effect_expiry_and_commands() -> None:
 
 
 @pytest.mark.parametrize("code", [BlockCode.NOT_CONFIRMED, BlockCode.NO_USER_IMPACT])
-def test_blocks_send_no_alert_while_the_fault_is_not_confirmed_or_no_user_waits(code: BlockCode) -> None:
-    """Two pools that share a gate are confirmed one after the other; until then the one holds the other up."""
+def test_blocks_send_no_alert_while_the_failure_is_unconfirmed_or_no_job_is_queued(code: BlockCode) -> None:
+    """Two pools that share a gate are confirmed one after the other; until then, one blocks the other."""
     status = samples.blocked()
     decision = status.decisions["linux-x64"]
     early = Block(code, "lasted 0 of 120s")

@@ -33,19 +33,19 @@ EXAMPLE = ROOT / "alerts" / "alertmanager.example.yaml"
 
 
 def patterns(matchers: list[str]) -> dict[str, str]:
-    """The patterns of an inhibition's matchers, by operator."""
+    """Return the patterns of an inhibition's matchers, by operator."""
     found = (re.fullmatch(r'alertname(=~|!~|=)"([^"]+)"', matcher) for matcher in matchers)
     return {match[1]: match[2] for match in found if match}
 
 
 def names(pattern: str) -> set[str]:
-    """The names that a pattern is written of."""
+    """Return the names in a pattern."""
     prefix, _, rest = pattern.partition("(")
     return {prefix + name for name in rest.rstrip(")").split("|")} if rest else set(pattern.split("|"))
 
 
 def inhibitions() -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
-    """The example's rules, and behind them those of incidents, which no other receiver gets as alerts."""
+    """Return the example's rules, then those for incidents, which no other receiver gets as alerts."""
     rules = yaml.safe_load(EXAMPLE.read_text())["inhibit_rules"]
     own = [one for one in rules if f'alertname="{INCIDENT}"' in one["source_matchers"]]
     return [one for one in rules if one not in own], own

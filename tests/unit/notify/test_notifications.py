@@ -49,7 +49,7 @@ class Installation:
 
     @property
     def incidents(self) -> list[str]:
-        """Those that are open."""
+        """Return the open incidents."""
         found: dict[str, str] = {}
         for event in self.pagerduty.received:
             found[event["dedup_key"]] = event["event_action"]
@@ -129,7 +129,7 @@ async def test_incident_survives_a_restart_and_resolves_once(installation: Insta
 
 
 async def test_a_thread_has_one_id_for_every_process(installation: Installation) -> None:
-    """A restarted leader, and one that takes over, go on with the thread that they find in the store."""
+    """A restarted leader, and one that takes over, continue the thread that they find in the store."""
     await notify(installation.process(), samples.conflict())
     [first] = await installation.store.notices()
     other = installation.process()
@@ -142,7 +142,7 @@ async def test_a_thread_has_one_id_for_every_process(installation: Installation)
 async def test_page_and_slack_message_of_an_older_version_continue_with_the_incident(
     installation: Installation,
 ) -> None:
-    """Older versions had an id of their own for notifications, and a key from a fault that may have ended."""
+    """Older versions had a separate id for notifications, and a key from a problem that may be resolved."""
     status = small(NOW)
     group = {"alertname": "ArcMonitorListenerCrashLoop", "cluster": "east-1"}
     labels = group | {"pool": "linux-x64", "severity": "page"}

@@ -1,4 +1,4 @@
-"""Telling Slack, PagerDuty and a webhook: once when it begins, once when it ends, by the leader alone."""
+"""Notifying Slack, PagerDuty and a webhook: once when an alert fires, once when it resolves, only from the leader."""
 
 import json
 from collections.abc import Callable, Sequence
@@ -45,7 +45,7 @@ KEY = "R0123456789ABCDEF0123456789ABCDE"
 
 @dataclass
 class Kind:
-    """One kind of receiver: how it is made, and what its messages say of an alert's state."""
+    """One kind of receiver: how it is built, and how its messages show an alert's state."""
 
     make: Callable[[Path, Peer, Severity], Receiver]
     states: Callable[[Any], list[str]]
@@ -101,7 +101,7 @@ async def test_the_begin_and_end_of_an_alert_are_sent(kind: Kind, tmp_path: Path
 
 
 async def test_alerts_below_the_severity_are_not_sent(kind: Kind, tmp_path: Path) -> None:
-    """The sample's alert is a page; with every finding a ticket there is nothing for one who wants pages only."""
+    """The sample's alert is a page; if every finding is a ticket, a receiver that only wants pages gets nothing."""
     status = samples.conflict()
     verdicts = {
         subject: replace(verdict, findings=tuple(replace(one, severity=Severity.TICKET) for one in verdict.findings))
@@ -254,7 +254,7 @@ def test_slack_describes_one_problem_once_for_many_pools() -> None:
 
 
 @given(st.text())
-def test_foreign_text_neither_mentions_nor_links_in_slack(text: str) -> None:
+def test_untrusted_text_cannot_mention_or_link_in_slack(text: str) -> None:
     alert = Alert(
         {"alertname": text, "severity": "page"}, {"summary": text, "description": text, "runbook_url": "https://x"}, NOW
     )
@@ -286,7 +286,7 @@ def test_messages_link_to_runbook_dashboard_and_page() -> None:
         (list(map(str, range(30))), "var-cluster=west"),
     ],
 )
-def test_the_dashboard_of_a_fault_shows_every_pool_that_has_it(pools: list[str], query: str) -> None:
+def test_dashboard_link_of_a_problem_shows_every_affected_pool(pools: list[str], query: str) -> None:
     alerts = [failed(pool, "west") for pool in pools]
     path = "https://grafana.example/d/arc-monitor-fleet"
     sent = [
@@ -298,7 +298,7 @@ def test_the_dashboard_of_a_fault_shows_every_pool_that_has_it(pools: list[str],
     assert links(sent)["Dashboard"] == f"{path}?{query}"
 
 
-def test_a_dashboard_on_an_unknown_grafana_is_no_link() -> None:
+def test_no_dashboard_link_without_a_grafana_url() -> None:
     update = AlertUpdate(linked(""), NOW)
     assert update.alert.annotations["dashboard"].startswith("/d/arc-monitor-fleet?")
     assert message([update], "").endswith("|Runbook>")
@@ -385,7 +385,7 @@ async def test_a_message_of_a_large_group_is_cut(tmp_path):
     assert (len(message["alerts"]), message["truncatedAlerts"]) == (BATCH, 7)
 
 
-def test_pools_that_fail_within_two_cycles_come_together():
+def test_pools_that_fail_within_two_cycles_are_sent_together():
     ledger = Ledger(RESEND, identity_of)
     first, second, later = (failed(f"pool-{number}", "east") for number in range(3))
     assert ledger.update([first], NOW, gather=10.0) == ()
@@ -431,7 +431,7 @@ def test_slack_accepts_a_long_message_untruncated():
     assert "more. Run `arc-monitor status` for the full list" in text
 
 
-def test_a_failover_that_worked_is_one_message_without_an_end():
+def test_successful_failover_is_one_message_without_a_resolution():
     status = samples.all_healthy()
     intent = samples.ended(status.at)
     end = SwitchEnd(intent.id, SwitchKind.FAILOVER, Outcome.DONE, intent.pools, status.at, 9.0)

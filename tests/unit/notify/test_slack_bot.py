@@ -22,7 +22,7 @@ TOKEN = "xoxb-planted-secret"
 
 @dataclass
 class Workspace:
-    """Slack's web API and an incoming webhook: what was asked, and the errors that it answers by method."""
+    """Slack's web API and an incoming webhook: the requests received, and the errors to return by method."""
 
     asked: list[tuple[str, Any]] = field(default_factory=list)
     errors: dict[str, str] = field(default_factory=dict)
@@ -39,7 +39,7 @@ class Workspace:
         """Nothing is open."""
 
     def taken(self) -> list[tuple[str, Any]]:
-        """What was asked since the last look."""
+        """Return the requests since the last call."""
         asked, self.asked = self.asked, []
         return asked
 

@@ -22,7 +22,7 @@ WORDS = ["components", "incidents", "id", "name", "status", "br0l2tvcx85d", "Act
 
 
 class Page:
-    """A status page, spoken to in process."""
+    """A status page, called in process."""
 
     def __init__(self, body: object, status: int = 200) -> None:
         self.body = body
@@ -45,7 +45,7 @@ class Page:
 
 
 def summary(states: Mapping[str, str] | None = None, incidents: object = ()) -> dict[str, object]:
-    """A summary as the page gives it, with the component that is no component."""
+    """Return a summary as the page serves it, including its placeholder component."""
     statuses = {"Actions": "operational", "API Requests": "operational", "Pages": "operational"} | dict(states or {})
     known = {"Actions": "br0l2tvcx85d", "API Requests": "brv1bkgrwx7q", "Pages": "vg70hn9s2tyj"}
     components = [
@@ -70,7 +70,7 @@ async def test_healthy_github_is_ok() -> None:
 
 
 @pytest.mark.parametrize("components", [("br0l2tvcx85d",), ("Actions",), ("actions",)])
-async def test_components_go_by_id_or_name(components: tuple[str, ...]) -> None:
+async def test_components_are_matched_by_id_or_name(components: tuple[str, ...]) -> None:
     seen = await probe(Page(summary()), *components).poll()
     assert seen.components == {"Actions": ServiceStatus.OPERATIONAL}
 
@@ -139,7 +139,7 @@ async def test_unrecognised_status_does_not_count_as_operational() -> None:
     assert seen.components == {"API Requests": ServiceStatus.OPERATIONAL}
 
 
-async def test_a_component_that_is_gone_is_named_with_those_that_are_there() -> None:
+async def test_missing_component_is_reported_with_the_available_ones() -> None:
     seen = await probe(Page(summary()), "Runners", "Actions").poll()
     assert seen.signal.answer is Answer.UNKNOWN
     assert "component runners not found (available: Actions, API Requests, Pages" in seen.signal.detail
@@ -154,7 +154,7 @@ async def test_a_tenants_own_page_has_the_same_components_under_other_ids() -> N
     assert seen.components == {"Actions": ServiceStatus.PARTIAL_OUTAGE, "API Requests": ServiceStatus.OPERATIONAL}
 
 
-async def test_of_two_components_with_one_name_the_worse_one_counts() -> None:
+async def test_worse_of_two_components_with_the_same_name_counts() -> None:
     components = [{"id": str(n), "name": "Actions", "status": state}
                   for n, state in enumerate(["operational", "major_outage", "degraded_performance"])]  # fmt: skip
     seen = await probe(Page({"components": components}), "actions").poll()
@@ -162,7 +162,7 @@ async def test_of_two_components_with_one_name_the_worse_one_counts() -> None:
 
 
 @pytest.mark.parametrize(("age", "answer"), [("9", Answer.OK), ("600", Answer.UNKNOWN), ("soon", Answer.OK)])
-async def test_what_a_cache_has_kept_for_long_is_the_past(age: str, answer: Answer) -> None:
+async def test_old_cached_response_is_stale(age: str, answer: Answer) -> None:
     page = Page(summary())
     page.headers["age"] = age
     seen = await probe(page).poll()
@@ -179,7 +179,7 @@ JSON = st.recursive(
 
 @given(body=st.binary(max_size=100) | JSON)
 @settings(max_examples=60, deadline=None)
-async def test_no_answer_breaks_it(body: object) -> None:
+async def test_arbitrary_response_does_not_crash_the_probe(body: object) -> None:
     seen = await probe(Page(body)).poll()
     assert seen.signal.detail.isprintable()
 

@@ -24,5 +24,5 @@ FILES: dict[str, frozenset[str] | None] = {
 
 
 @pytest.mark.parametrize("text", FILES)
-def test_inputs(text: str) -> None:
+def test_inputs_are_read_from_the_workflow_file(text: str) -> None:
     assert inputs_taken(text) == FILES[text]

@@ -25,7 +25,7 @@ Key = tuple[str, str]
 @pytest.fixture
 def site(tmp_path: Path, served: Served) -> Iterator[Site]:
     with new_site(tmp_path, served) as made:
-        # Long enough for what this configuration would be advised about; nothing here waits for it.
+        # Long enough to avoid advice about this configuration; nothing here waits for it.
         made.document["timing"] |= {"poll": "5s", "cycle": "1s", "freshness": "15s", "quiet_start": "30s"}
         made.document["timing"] |= {"request_timeout": "5s", "lease": "20s"}
         made.document["defaults"] |= {"confirm_after": "20s", "clear_after": "60s"}
@@ -94,7 +94,7 @@ def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: 
     assert not {"PATCH", "PUT", "DELETE"}.intersection(moves)
 
 
-@pytest.mark.unlike_github  # its description, as far as it is kept for tests, leaves the contents of repositories out
+@pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
     site: Site, served: Served, check: Check
 ) -> None:
@@ -111,7 +111,7 @@ def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
     assert f"group {group} is hard-coded in {name}/ci.yml" in rows["pool linux", "pinned workflows"]["text"]
 
 
-@pytest.mark.unlike_github  # its description, as far as it is kept for tests, leaves the contents of repositories out
+@pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, served: Served, check: Check) -> None:
     name = site.document["github"]["acme"]["sentinel_repositories"][0]
 
@@ -144,7 +144,7 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
 }
 
 
-@pytest.mark.unlike_github  # its description, as far as it is kept for tests, leaves the contents of repositories out
+@pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 @pytest.mark.parametrize("name", CANARIES)
 def test_canary_workflow_is_checked_but_not_run(site: Site, served: Served, check: Check, name: str) -> None:
     text, disabled, results, expected = CANARIES[name]
@@ -314,7 +314,7 @@ def test_a_failing_actions_service_is_reported(site: Site, check: Check) -> None
     assert (row["result"], "YException: z" in row["text"]) == ("fail", True)
 
 
-def test_tokens_and_a_certificate_that_a_daemon_could_not_use(site: Site, check: Check) -> None:
+def test_unusable_web_tokens_or_certificate_fail_the_check(site: Site, check: Check) -> None:
     for web, expected in (
         ({"token_file": "nowhere"}, "can't read web token file"),
         ({"tls": {"cert_file": "nowhere", "key_file": "nowhere"}}, "can't load certificate"),
@@ -326,14 +326,14 @@ def test_tokens_and_a_certificate_that_a_daemon_could_not_use(site: Site, check:
         assert "web.token_file and web.tls" in row["hint"]
 
 
-def test_an_address_in_use(site: Site, check: Check) -> None:
+def test_address_in_use_is_reported(site: Site, check: Check) -> None:
     with socket.create_server(("127.0.0.1", site.port)):
         _, rows = check()
     row = rows["surroundings", "web address"]
     assert (row["result"], "in use" in row["text"]) == ("fail", True)
 
 
-def test_a_store_that_can_not_be_written(site: Site, check: Check) -> None:
+def test_unwritable_store_is_reported(site: Site, check: Check) -> None:
     site.document["store"] = {"sqlite": "/proc/arc-monitor/state.db"}
     _, rows = check()
     assert rows["surroundings", "store"]["result"] == "fail"

@@ -35,6 +35,6 @@ TOKENS: dict[str, tuple[Mapping[str, str] | None, tuple[str, ...] | None, bool |
 
 
 @pytest.mark.parametrize("name", TOKENS)
-async def test_right(name: str) -> None:
+async def test_canary_permission_follows_from_what_the_token_was_granted(name: str) -> None:
     given, scopes, passed = TOKENS[name]
     assert (await tried(right(Granting(given), scopes), 1.0)).passed is passed  # type: ignore[arg-type]

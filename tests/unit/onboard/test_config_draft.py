@@ -1,4 +1,4 @@
-"""The configuration that is written for what was found: valid, in mode observe, with what it could not find out."""
+"""The configuration drafted from discovery: valid, in mode observe, with unknown values marked."""
 
 import re
 
@@ -168,7 +168,7 @@ def test_recommended_keys_are_comments_that_can_be_switched_on():
     assert (policy.overflow, policy.rescue) == (Overflow.ON_LOAD, RescueMode.AUTO)
 
 
-def test_a_pool_that_no_known_job_uses_is_a_question():
+def test_pool_that_no_known_job_uses_is_marked_with_a_question():
     found = (cluster("eu", scale_set(), scale_set("gpu")),)
     text = draft(found, "/token", GitHubAnswers(users={"acme": {"linux": {"acme/web": 1.0}}}))
     assert parse(text, "config.yaml").connections["acme"].sentinel_repositories == ("web",)
@@ -188,7 +188,7 @@ def test_a_repository_has_no_runner_groups():
 
 
 @pytest.mark.parametrize("url", ["http://ghes.example:8080/acme", "https://ann:secret@ghes.example:8080/acme"])
-def test_a_url_that_the_configuration_refuses_is_drafted_without_its_fault(url):
+def test_invalid_url_is_drafted_without_its_invalid_parts(url):
     text = draft((cluster("eu", scale_set(url=url)),))
     settings = parse(text, "config.yaml")
     assert settings.connections["acme"].url.url == "https://ghes.example:8080/acme"

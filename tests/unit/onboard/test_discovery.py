@@ -1,4 +1,4 @@
-"""The first answer: clusters without a configuration, in simulated time."""
+"""The first report: clusters without a configuration, in simulated time."""
 
 import pytest
 
@@ -66,7 +66,7 @@ async def test_problems_are_reported_on_the_first_poll(fault, title):
     assert "linux" in here.text
 
 
-async def test_a_session_conflict_is_named_with_both_places_and_the_listeners_words():
+async def test_session_conflict_is_reported_with_both_clusters_and_the_listeners_log_line():
     here = Clusters(layout=Layout.SHARED_GROUP)
     await here.clock.sleep(120.0)
     await here.look()
@@ -77,7 +77,7 @@ async def test_a_session_conflict_is_named_with_both_places_and_the_listeners_wo
 
 
 @pytest.mark.parametrize(("after", "code"), [(60.0, "StaleSession"), (600.0, "SessionStuck")])
-async def test_one_cluster_alone_leaves_both_causes_open(after, code, tmp_path, monkeypatch):
+async def test_single_cluster_leaves_both_causes_possible(after, code, tmp_path, monkeypatch):
     contexts = "".join(f"- {{name: {name}, context: {{cluster: {name}}}}}\n" for name in (EU, US))
     (tmp_path / "config").write_text(f"apiVersion: v1\nkind: Config\ncontexts:\n{contexts}")
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
@@ -139,7 +139,7 @@ async def test_metrics_are_read_where_listeners_show_them():
     assert "listener_metrics" not in here.text
 
 
-async def test_a_refused_token_and_an_unknown_organisation_end_it(tmp_path):
+async def test_rejected_token_or_unknown_organisation_ends_discovery(tmp_path):
     here = Clusters()
     (tmp_path / "token").write_text("ghp_wrong")
     with pytest.raises(Permanent, match="GitHub rejected the token"):
@@ -174,7 +174,7 @@ async def test_every_context_is_accounted_for():
     assert [problem.title for problem in here.wrong] == ["No ARC in tools"]
 
 
-async def test_a_missing_right_is_named_once_with_its_rule():
+async def test_missing_permission_is_named_once_with_its_rule():
     here = Clusters()
     await here.clock.sleep(60.0)
     here.world.faults.start("api_forbidden", cluster=EU, resource="pods/log")

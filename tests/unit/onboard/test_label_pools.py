@@ -33,7 +33,7 @@ from monitor.onboard.label_pools import pool_labels
         "one cluster",
     ],
 )
-def test_pool_of_each_scale_set(installed, pools):
+def test_scale_sets_are_grouped_into_pools_by_label(installed, pools):
     def parsed(text):
         cluster, _, labels = text.partition(":")
         name, *more = labels.split(",")

@@ -34,7 +34,9 @@ from monitor.onboard.check.results import ClusterFacts, ConnectionFacts, TokenFa
         (("linux",), ("member linux@east", Result.FAIL), "GitHub has no label x64 for linux"),
     ],
 )
-def test_labels_that_a_standby_or_github_lacks(known: tuple[str, ...], row: tuple[str, Result], expected: str) -> None:
+def test_labels_that_a_standby_or_github_lacks_are_reported(
+    known: tuple[str, ...], row: tuple[str, Result], expected: str
+) -> None:
     found = ServiceScaleSet(1, "linux", 2, labels=known)
     rows = Found(
         observed={"east": {"scale_sets": (scale_set("east", labels=("X64",)),)}},
@@ -221,20 +223,20 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_one_broken_thing_is_one_row(name: str) -> None:
+def test_each_problem_is_one_row(name: str) -> None:
     changes, (area, check, result), hint = BROKEN[name]
     row = lone(**changes)
     assert (row.area, row.check, row.result) == (area, check, result)
     assert hint in row.hint
 
 
-def test_a_daemon_inside_a_region_that_it_judges() -> None:
+def test_daemon_inside_a_monitored_region_gets_a_warning() -> None:
     row = lone(settings=settings(clusters={"east": {"region": "east", "in_cluster": True}}))
     assert (row.check, row.result) == ("management cluster", Result.WARN)
     assert "would go down with a monitored region (east)" in row.text
 
 
-def test_a_daemon_that_keeps_its_state_in_a_region_that_it_judges() -> None:
+def test_store_inside_a_monitored_region_gets_a_warning() -> None:
     place = ManagementAccess("arc-monitor", context="kube-east")
     row = lone(settings=replace(settings(), store=StoreSettings(kubernetes=place)))
     assert (row.check, row.result) == ("management cluster", Result.WARN)
@@ -248,7 +250,7 @@ def test_a_store_in_kubernetes_names_the_role_that_is_missing() -> None:
     assert "kubectl -n arc-monitor create role" in row.hint
 
 
-def test_an_empty_store_beside_one_that_is_not_may_have_lost_its_state() -> None:
+def test_empty_store_next_to_a_filled_one_may_have_lost_its_state() -> None:
     place = ManagementAccess("arc-monitor", "fleet-state", context="management")
     changed = replace(settings(), store=StoreSettings(kubernetes=place))
     row = lone(settings=changed, around={"states_beside": ("arc-monitor-state",)})
@@ -258,7 +260,7 @@ def test_an_empty_store_beside_one_that_is_not_may_have_lost_its_state() -> None
     )
 
 
-def test_an_actions_service_is_checked_only_where_it_is_asked_for() -> None:
+def test_actions_service_is_checked_only_if_enabled() -> None:
     assert not [row for row in Found().rows() if row.check == "Actions service"]
     connection = {"url": "https://github.com/acme", "token_env": "T", "sentinel_repositories": ["app"]}
     asked = settings(github={CONNECTION: {**connection, "actions_service": True}})
@@ -267,7 +269,7 @@ def test_an_actions_service_is_checked_only_where_it_is_asked_for() -> None:
         assert [row.result for row in rows if row.check == "Actions service"] == [result]
 
 
-def test_a_cluster_that_is_dead_keeps_every_row_of_the_others() -> None:
+def test_dead_cluster_does_not_hide_the_rows_of_the_others() -> None:
     dead = ClusterFacts(settings().clusters["east"], Tried(False, "connection refused"))
     facts = Found().facts()
     rows = preflight(replace(facts, clusters={**facts.clusters, "east": dead}))
@@ -287,7 +289,9 @@ def test_a_cluster_that_is_dead_keeps_every_row_of_the_others() -> None:
         (Answer.UNKNOWN, UnknownCause.UNREADABLE, Result.UNKNOWN),
     ],
 )
-def test_a_github_that_does_not_answer(answer: Answer, cause: UnknownCause, result: Result) -> None:
+def test_unreachable_github_leaves_only_its_own_rows_unknown_or_failed(
+    answer: Answer, cause: UnknownCause, result: Result
+) -> None:
     facts = Found().facts()
     lost = replace(facts.connections[CONNECTION], observation=failing_github(NOW, answer, cause))
     rows = preflight(replace(facts, connections={CONNECTION: lost}))

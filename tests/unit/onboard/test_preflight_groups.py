@@ -15,7 +15,7 @@ from monitor.model.workflow_requests import WorkflowRequests
 from monitor.onboard.check import Result, Row
 
 
-def test_open_groups_that_serve_different_repositories() -> None:
+def test_open_groups_with_different_repositories_fail() -> None:
     pools = {"linux": {**settings_pool(), "serve": "all"}}
     listed = {one.name: one for one in (group("east", APP, SITE), group("west", APP))}
     row = lone(settings=settings(pools=pools), github={"groups": listed})
@@ -23,7 +23,7 @@ def test_open_groups_that_serve_different_repositories() -> None:
     assert "linux@west is missing acme/site" in row.text
 
 
-def test_a_shut_group_that_lists_canaries_alone_is_as_it_should_be() -> None:
+def test_closed_group_with_only_canaries_passes() -> None:
     assert bad(Found().rows()) == []
     pools = {"linux": {**settings_pool(), "serve": "all"}}
     assert lone(settings=settings(pools=pools)).check == "same repositories"
@@ -34,7 +34,7 @@ def test_pool_with_only_empty_groups_fails() -> None:
     assert lone(github={"groups": listed}).text == "no repository has access to any group in the pool"
 
 
-def test_a_canary_that_a_group_does_not_list() -> None:
+def test_canary_missing_from_a_group_gets_a_warning() -> None:
     listed = {one.name: one for one in (group("east", APP), replace(group("west"), repositories=()))}
     row = lone(github={"groups": listed})
     assert (row.check, row.result) == ("canary repositories", Result.WARN)
@@ -71,7 +71,7 @@ class TestPinnedWorkflows:
 
 
 class TestOtherGates:
-    """What the gates that leave a group's list alone need to be there."""
+    """Prerequisites of the gates that don't change a group's list."""
 
     @staticmethod
     def changed(gate: str, **more: Any) -> Settings:
@@ -114,7 +114,7 @@ class TestOtherGates:
             (None, Result.UNKNOWN, "no data on variable RUNNER"),
         ],
     )
-    def test_a_variable_names_a_scale_set_and_nothing_hides_it(
+    def test_variable_must_name_a_scale_set_and_not_be_overridden(
         self, variables: dict[str, Variable] | None, result: Result, words: str
     ) -> None:
         row = self.rows("runs-on-variable", github={"variables": variables}, variable="RUNNER")["variable RUNNER"]

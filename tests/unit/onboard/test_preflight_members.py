@@ -55,7 +55,7 @@ MEMBERS: dict[str, tuple[dict[str, Any], str, Result, str]] = {
 
 
 @pytest.mark.parametrize("name", MEMBERS)
-def test_a_standby_that_would_fail_in_need_is_named_now(name: str) -> None:
+def test_standby_that_would_fail_in_a_failover_is_reported_now(name: str) -> None:
     observed, check, result, words = MEMBERS[name]
     row = lone(observed={"west": observed})
     assert (row.area, row.check, row.result) == ("member linux@west", check, result)
@@ -76,7 +76,7 @@ IMAGE = "ghcr.io/actions/actions-runner"
         (f"{IMAGE}:latest", None, Result.WARN, "can't determine the version"),
     ],
 )
-def test_how_long_github_accepts_the_runner_image(
+def test_row_shows_how_long_github_accepts_the_runner_image(
     image: str, end: VersionEnd | None, result: Result, words: str
 ) -> None:
     ends = {"2.400.0": end} if end else {}
@@ -96,7 +96,7 @@ def test_registered_runner_gives_the_version_of_its_image() -> None:
     ]
 
 
-def test_runners_kept_ready_behind_an_open_gate_are_no_waste() -> None:
+def test_warm_runners_behind_an_open_gate_get_no_warning() -> None:
     assert bad(Found(observed={"east": only_sets(scale_set("east", min_runners=3))}).rows()) == []
 
 
@@ -109,7 +109,7 @@ def test_a_listener_that_does_not_run_is_named_for_the_cluster_and_for_the_membe
     ]
 
 
-def test_a_namespace_without_the_controllers_listeners() -> None:
+def test_controller_namespace_without_listeners_is_reported() -> None:
     changed = settings(clusters={"west": {"region": "west", "kubeconfig": "w", "controller_namespace": "other"}})
     rows = bad(Found(settings=changed, observed={"west": {"listeners": (), "listener_pods": ()}}).rows())
     row = next(row for row in rows if row.check == "controller namespace")
@@ -117,7 +117,7 @@ def test_a_namespace_without_the_controllers_listeners() -> None:
     assert "clusters.west.controller_namespace" in row.hint
 
 
-def test_one_name_in_one_group_in_two_clusters() -> None:
+def test_same_name_and_group_in_two_clusters_fails() -> None:
     twin = scale_set("east", namespace="copy", scale_set_id=ids("east"))
     rows = bad(Found(observed={"west": only_sets(scale_set("west"), twin)}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [("fleet", "one set, one cluster", Result.FAIL)]
@@ -132,13 +132,13 @@ def test_one_cluster_under_two_names_is_no_second_installation() -> None:
     assert "one set, one cluster" not in {row.check for row in rows}
 
 
-def test_one_id_under_two_names() -> None:
+def test_one_id_under_two_names_is_reported() -> None:
     rows = bad(Found(observed={"west": only_sets(scale_set("west", scale_set_id=ids("east")))}).rows())
     assert [(row.area, row.check) for row in rows] == [("fleet", "one set, one cluster")]
     assert f"share GitHub ID {ids('east')}" in rows[0].text
 
 
-def test_controllers_of_two_versions() -> None:
+def test_controllers_of_two_versions_get_a_warning() -> None:
     newer = {"controllers": (controller(version="0.14.2"),), **only_sets(scale_set("west", version="0.14.2"))}
     rows = bad(Found(observed={"west": newer}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [("fleet", "ARC versions", Result.WARN)]
@@ -154,7 +154,9 @@ def test_controllers_of_two_versions() -> None:
         (400, 2, "over a year old. The scale set may already be gone"),
     ],
 )
-def test_time_until_github_deletes_a_scale_set_without_a_listener(age: float, dead_for: float, words: str) -> None:
+def test_row_shows_the_time_until_github_deletes_a_scale_set_without_a_listener(
+    age: float, dead_for: float, words: str
+) -> None:
     own = scale_set("west", created_at=NOW - age * DAY)
     exit_info = ListenerExit("gone", NOW - dead_for * DAY, ExitCause.OTHER)
     dead = replace(pod(listener(own)), state=ContainerState.TERMINATED, exits=(exit_info,))

@@ -22,17 +22,17 @@ class TestTimeToASwitch:
         assert row.text.startswith("Usually 4m 14s, at worst 12m. ")
         assert "Leader change, if any (lease + quiet_start): 2m 10s." in row.text
 
-    def test_readings_that_take_longer_count(self) -> None:
+    def test_slow_confirmation_readings_count_toward_the_worst_case(self) -> None:
         slow = terms(pool(policy=Policy(confirm_after=10.0, confirm_readings=8)), Timing(), Thresholds())
         assert slow[3].worst == 120.0
 
     @pytest.mark.parametrize(("mode", "words"), [("observe", "manual only"), ("propose", "plus the wait for approval")])
-    def test_people_are_named_where_they_are_needed(self, mode: str, words: str) -> None:
+    def test_time_to_a_switch_mentions_the_operator_if_the_mode_needs_one(self, mode: str, words: str) -> None:
         rows = Found(settings=settings(defaults={"mode": mode})).rows()
         assert words in next(row for row in rows if row.check == "time to a switch").text
         assert Mode(mode)
 
-    def test_a_mode_that_never_writes_needs_no_right_to_write(self) -> None:
+    def test_mode_that_never_writes_needs_no_write_permission(self) -> None:
         changed = settings(defaults={"mode": "observe"})
         rows = Found(settings=changed, connection={"may_write": Tried(False, "403")}).rows()
         assert [row.result for row in rows if row.check == "may write"] == [Result.PASS]
@@ -67,7 +67,7 @@ class TestTimeToLeaveARegion:
 
 
 class TestTable:
-    def test_every_row_has_its_hint_and_the_table_a_sum(self) -> None:
+    def test_every_row_has_its_hint_and_the_table_has_a_summary(self) -> None:
         rows = Found(connection={"may_write": Tried(False, "\x1b[31mno")}).rows()
         console = Console(width=110, record=True, file=io.StringIO())
         console.print(table(rows))

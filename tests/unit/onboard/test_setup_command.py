@@ -40,7 +40,7 @@ async def test_setup_writes_the_plan_and_changes_nothing(open_site):
     assert asked == {"organization_self_hosted_runners": "write", "actions": "write", "metadata": "read"}
 
 
-@pytest.mark.unlike_github  # the extract of its description has no operations for files
+@pytest.mark.unlike_github  # the extract of GitHub's API description has no operations for files
 async def test_guide_shows_what_setup_prints(open_site):
     guide = (DOCS / "two-regions.md").read_text("utf-8")
     site = await open_site()

@@ -207,7 +207,7 @@ def test_ctrl_c_cleans_up(here, github, at):
     assert github.state() == github.at_start
 
 
-def test_what_cannot_be_removed_is_named(here, github):
+def test_leftovers_that_cannot_be_removed_are_named(here, github):
     github.refuses = r"DELETE .*/runner-groups/\d+ "
     result = here("trial", "--yes")
     assert result.code == Exit.ERROR

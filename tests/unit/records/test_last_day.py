@@ -1,4 +1,4 @@
-"""How each pool was served in the last 24 hours: what makes a stretch, and what outlasts a restart."""
+"""How each pool was served in the last 24 hours: how stretches are formed, and what survives a restart."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -17,7 +17,7 @@ ALL_HEALTHY = samples.all_healthy(T)
 
 
 def seen(at: float, before: LastDay, health: Mapping[str, Health], opened: tuple[str, ...] = ("east-1",)) -> LastDay:
-    """One cycle that holds so of linux-x64's members, by cluster."""
+    """Run one cycle in which linux-x64's members have this health, by cluster."""
     verdicts = dict(ALL_HEALTHY.assessment.verdicts)
     for cluster, held in health.items():
         subject = Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}")
@@ -38,7 +38,7 @@ def seen(at: float, before: LastDay, health: Mapping[str, Health], opened: tuple
         (Health.FAILED, Health.FAILED, Availability.DOWN),
     ],
 )
-def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, state: Availability) -> None:
+def test_pool_state_follows_from_its_open_clusters(east: Health, west: Health, state: Availability) -> None:
     opened = ("east-1", "west-1")
     day = seen(T, {}, {"east-1": east, "west-1": west, "north-1": Health.FAILED}, opened)
     assert day["linux-x64"] == (Stretch(T, state, opened),)
@@ -94,5 +94,5 @@ def test_next_process_resumes_from_the_stored_document() -> None:
 
 
 @pytest.mark.parametrize("document", [b"", b"{}", b"\x1f\x8bnothing", stored({})])
-def test_a_document_without_it_is_no_error(document: bytes) -> None:
+def test_document_without_the_last_day_is_not_an_error(document: bytes) -> None:
     assert read_back(document, T) == EarlierStatus()

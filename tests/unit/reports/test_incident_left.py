@@ -1,4 +1,4 @@
-"""What an incident report says is left to do is true for each kind of switch and for each end."""
+"""An incident report's next steps are correct for each kind of switch and each outcome."""
 
 import re
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""The incident report as a page: what the plots show, and that foreign text stays text."""
+"""The incident report as a page: what the plots show, and that untrusted text is escaped."""
 
 import re
 from dataclasses import replace
@@ -33,7 +33,7 @@ def drawn(*seen: Sample, name: str = "linux@eu-west") -> str:
 
 
 class Tags(HTMLParser):
-    """Collects what a browser would take for markup."""
+    """Collects what a browser would parse as markup."""
 
     def __init__(self, text: str) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""What an incident report says of jobs that the switch left stranded."""
+"""How an incident report shows jobs that the switch left stranded."""
 
 from dataclasses import replace
 
@@ -34,7 +34,7 @@ def test_stranded_jobs_are_listed_with_one_command() -> None:
     assert "The list may be incomplete:\n\n- jobs that wait in any other repository" in text
 
 
-def test_the_html_page_has_them_too() -> None:
+def test_html_page_lists_stranded_jobs_too() -> None:
     intent = replace(FAILOVER, stranded=samples.left_behind(T))
     written = page(intent, incident(intent), Walk())
     assert '<td><a href="https://github.com/acme/web/actions/runs/900/job/9001">build | test</a></td>' in written

@@ -1,4 +1,4 @@
-"""Objects of the stand-ins for ARC, held to those that its charts make and its controller writes."""
+"""Objects of the simulated ARC, compared with those that its charts render and its controller writes."""
 
 import json
 from collections.abc import Iterator, Mapping
@@ -40,7 +40,7 @@ def since(release: str, *least: int) -> bool:
 
 @pytest.mark.real("arc-installed")
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_controller_is_the_charts(release: str) -> None:
+def test_controller_matches_the_chart(release: str) -> None:
     plain, more = Installation(release, "arc-systems"), Installation(release, "arc-systems", replicas=2, metrics=True)
     assert unlike(plain.controller(), installed(release, "controller", "Deployment"), CONTROLLER) == []
     assert unlike(more.controller(), installed(release, "controller-metrics", "Deployment"), CONTROLLER) == []
@@ -48,7 +48,7 @@ def test_the_controller_is_the_charts(release: str) -> None:
 
 @pytest.mark.real("arc-installed")
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_scale_set_is_the_charts(release: str) -> None:
+def test_scale_set_matches_the_chart(release: str) -> None:
     made = Installation(release, "arc-systems").runner_set(
         "linux", "arc-runners", URL, group="arc-eu", min_runners=0, max_runners=20
     )
@@ -166,8 +166,8 @@ def test_an_object_is_as_arc_writes_it(cluster: Any, plural: str) -> None:
 
 
 @pytest.mark.real("arc-recorded")
-def test_a_runner_has_what_arc_hands_down_to_it() -> None:
-    """No runner is recorded; ARC's `newEphemeralRunner` and `newEphemeralRunnerPod` say what they are made of."""
+def test_runner_has_the_fields_that_arc_propagates_to_it() -> None:
+    """No runner is recorded; ARC's `newEphemeralRunner` and `newEphemeralRunnerPod` define their fields."""
     runners = recorded("ephemeralrunnersets")
     arc = Installation("0.14.2", "arc-systems")
     runner = arc.ephemeral_runner(runners, "linux-runner-abcde")
@@ -237,7 +237,7 @@ def test_every_field_that_is_read_is_in_arcs_definition(kind: type[msgspec.Struc
         (api_types.Event, "CoreV1Event"),
     ],
 )
-def test_every_field_that_is_read_is_kubernetes_own(kind: type[msgspec.Struct], model: str) -> None:
+def test_every_field_that_is_read_is_in_the_kubernetes_schema(kind: type[msgspec.Struct], model: str) -> None:
     assert list(_missing(msgspec.inspect.type_info(kind), _kubernetes(model), kind.__name__)) == []
 
 
@@ -259,7 +259,7 @@ def _missing(read: Any, schema: Mapping[str, Any], path: str) -> Iterator[str]:
 
 
 def _kubernetes(model: str) -> dict[str, Any]:
-    """A schema out of what the kubernetes library was generated from; only structures are looked into."""
+    """Build a schema from the kubernetes library's generated models, descending only into structures."""
     if model.startswith("List["):
         return {"items": _kubernetes(model[5:-1])}
     known = getattr(models, model, None)

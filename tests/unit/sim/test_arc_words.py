@@ -1,4 +1,4 @@
-"""Lines of the simulated listeners, held to those that ARC's own listener has written."""
+"""Log lines of the simulated listeners, compared with those of ARC's own listener."""
 
 import re
 
@@ -17,7 +17,7 @@ OF_THE_MOMENT = {
     r"dial tcp \S+:\d+": "dial tcp",
     r"/messages/[^\s\":]+": "/messages",
 }
-"""What differs from one run to the next, and what stands in its place."""
+"""Values that differ from run to run, and their placeholders."""
 
 
 def lasting(line: str) -> str:
@@ -47,7 +47,7 @@ def test_exit_messages_match_arc(log: str, chain: str) -> None:
 
 
 @pytest.mark.parametrize("text", _LINES)
-def test_a_line_at_work_has_arcs_source_and_component(text: str) -> None:
+def test_regular_log_line_has_arcs_source_and_component(text: str) -> None:
     ours = TEXTS.info(0.0, text)
     [theirs] = {re.sub(r"^time=\S+", "", line) for line in recorded("app") if f'msg="{text}"' in line}
     assert theirs.startswith(re.sub(r"^time=\S+", "", ours))

@@ -70,21 +70,21 @@ async def test_an_organization_sees_what_it_inherits_and_can_not_change_it() -> 
     assert (await github.ask("GET", f"{GROUPS}/{group.id}")).status == 404
 
 
-async def test_an_enterprise_group_becomes_visible_to_all_where_a_patch_leaves_it_out() -> None:
+async def test_enterprise_group_becomes_visible_to_all_if_a_patch_omits_visibility() -> None:
     world, beta, corp = company()
     group = world.github.add_group("shared", account=corp, organizations=(beta,))
     changed = read(await GitHub(world).ask("PATCH", f"{CORP}/{group.id}", {"allows_public_repositories": True}))
     assert (changed["name"], changed["visibility"], changed["allows_public_repositories"]) == ("shared", "all", True)
 
 
-async def test_no_app_is_let_into_an_enterprise() -> None:
+async def test_apps_have_no_access_to_an_enterprise() -> None:
     world, _, _ = company()
     world.github.add_token("ghs_app", {"organization_self_hosted_runners": "write"})
     answer = await GitHub(world, "ghs_app").ask("GET", CORP)
     assert (answer.status, read(answer)["message"]) == (403, "Resource not accessible by integration")
 
 
-async def test_an_installation_sees_its_own_account_alone() -> None:
+async def test_installation_sees_only_its_own_account() -> None:
     world, _, _ = company()
     world.github.add_token("ghs_acme", {"organization_self_hosted_runners": "write"}, account="acme")
     github = GitHub(world, "ghs_acme")
@@ -121,7 +121,7 @@ async def test_runners_of_an_account_stay_its_own() -> None:
     assert (await github.ask("DELETE", f"/orgs/beta/actions/runners/{one.id}")).status == 204
 
 
-async def test_a_variable_moves_new_jobs_and_a_repository_hides_the_organization_one() -> None:
+async def test_variable_routes_new_jobs_and_a_repository_variable_overrides_the_organization_one() -> None:
     world, _ = started(interval=0)
     github, path = GitHub(world), "/orgs/acme/actions/variables"
     home = world.github.home
@@ -147,7 +147,7 @@ async def test_a_variable_moves_new_jobs_and_a_repository_hides_the_organization
     ]
 
 
-async def test_a_job_is_queued_for_what_its_variable_holds_then() -> None:
+async def test_job_uses_the_value_of_its_variable_at_queue_time() -> None:
     world, _ = started(interval=0)
     home, web = world.github.home, world.github.repository("web")
     assert web is not None
@@ -158,7 +158,7 @@ async def test_a_job_is_queued_for_what_its_variable_holds_then() -> None:
     assert [one.label for one in (first, second, third)] == ["arc-eu", "arc-us", ""]
 
 
-async def test_a_token_needs_the_right_to_variables() -> None:
+async def test_token_needs_the_permission_for_variables() -> None:
     world, _ = started(interval=0)
     world.github.add_token("ghs_read", {"organization_actions_variables": "read"})
     github, path = GitHub(world, "ghs_read"), "/orgs/acme/actions/variables"

@@ -106,7 +106,7 @@ async def test_an_app_is_installed_in_every_organization(tmp_path: Path) -> None
         (WORLD, "# nothing yet", "is empty; expected organizations"),
     ],
 )
-def test_a_file_that_describes_no_world_is_refused_in_one_line(tmp_path: Path, old: str, new: str, word: str) -> None:
+def test_invalid_world_file_is_refused_in_one_line(tmp_path: Path, old: str, new: str, word: str) -> None:
     assert old in WORLD
     with pytest.raises(BadWorld) as bad:
         build(read(described(tmp_path, WORLD.replace(old, new, 1))), SimClock(), "https://github.example")
@@ -133,7 +133,7 @@ async def test_a_cluster_may_lack_arc_or_a_valid_certificate(tmp_path: Path) -> 
     assert "certificate-authority-data" in written["clusters"][2]["cluster"]
 
 
-def test_no_file_is_no_world(tmp_path: Path) -> None:
+def test_missing_world_file_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(BadWorld, match="No such file"):
         read(tmp_path / "none.yaml")
 

@@ -54,7 +54,7 @@ async def get(world: World, path: str, cluster: str = "eu", **params: str) -> An
         ),
     ],
 )
-async def test_lists(path: str, kind: str, version: str, count: int) -> None:
+async def test_lists_have_kind_version_and_metadata(path: str, kind: str, version: str, count: int) -> None:
     world, _ = started(interval=0)
     status, body = await get(world, path)
     assert (status, body["kind"], body["apiVersion"], len(body["items"])) == (200, kind, version, count)
@@ -76,7 +76,7 @@ async def test_lists(path: str, kind: str, version: str, count: int) -> None:
         ({"fieldSelector": "status.phase=Running"}, 7),
     ],
 )
-async def test_selectors(params: dict[str, str], count: int) -> None:
+async def test_selectors_filter_pods(params: dict[str, str], count: int) -> None:
     world, clock = started(interval=10, duration=600)
     world.workloads["arc-linux"].stop()
     run(world, clock, 60)
@@ -105,7 +105,7 @@ async def test_long_lists_come_in_pages_that_expire() -> None:
     assert (status, body["kind"], body["reason"]) == (410, "Status", "Expired")
 
 
-async def test_an_object_by_name_and_a_missing_one() -> None:
+async def test_object_is_read_by_name_and_a_missing_one_is_not_found() -> None:
     world, _ = started(interval=0)
     status, body = await get(world, f"{ARC}/namespaces/arc-runners/autoscalingrunnersets/arc-linux")
     assert (status, body["kind"]) == (200, "AutoscalingRunnerSet")
@@ -116,13 +116,13 @@ async def test_an_object_by_name_and_a_missing_one() -> None:
 
 
 @pytest.mark.parametrize("path", ["/api/v1/nodes", "/apis/batch/v1/jobs", f"{ARC}/pods", "/metrics"])
-async def test_what_the_api_does_not_have(path: str) -> None:
+async def test_unknown_path_returns_404(path: str) -> None:
     world, _ = started(interval=0)
     assert (await get(world, path))[0] == 404
 
 
 @pytest.mark.parametrize("path", ["/version", "/api", "/apis", "/api/v1", "/apis/apps/v1", ARC])
-async def test_discovery(path: str) -> None:
+async def test_discovery_endpoints_respond(path: str) -> None:
     world, _ = started(interval=0)
     assert (await get(world, path))[0] == 200
 
@@ -152,7 +152,7 @@ async def test_a_log_is_read_by_name() -> None:
     assert (await kube.get(path, {"previous": "true"})).status == 400
 
 
-async def test_refusals() -> None:
+async def test_unauthorised_and_forbidden_requests_are_refused() -> None:
     world, _ = started(interval=0)
     kube = InProcessKube(kube_app(world, "eu"))
     assert (await InProcessKube(kube_app(world, "eu"), token="wrong").get("/api/v1/pods", {})).status == 401
@@ -172,7 +172,7 @@ async def test_refusals() -> None:
     assert (await get(world, f"/api/v1/namespaces/arc-systems/pods/{name}/log"))[0] == 403
 
 
-async def test_a_connection_that_fails() -> None:
+async def test_connection_faults_raise_errors_until_cleared() -> None:
     world, _ = started(interval=0)
     kube = InProcessKube(kube_app(world, "eu"))
     for fault, args in (("api_unreachable", {}), ("api_slow", {"seconds": 30.0})):
@@ -213,7 +213,7 @@ async def watched(world: World, params: dict[str, str]) -> AsyncIterator[bytes]:
             yield line
 
 
-async def test_a_watch_without_a_version_begins_with_what_there_is() -> None:
+async def test_watch_without_a_version_begins_with_the_existing_objects() -> None:
     world, clock = started(interval=0)
     kinds = []
     async for line in watched(world, LISTENERS | {"timeoutSeconds": "0.01", "resourceVersion": "0"}):
@@ -277,7 +277,7 @@ async def test_watching_may_be_forbidden_where_listing_is_not() -> None:
         ("/", None),
     ],
 )
-def test_paths(path: str, target: Target | None) -> None:
+def test_paths_are_parsed_into_targets(path: str, target: Target | None) -> None:
     assert parse(path) == target
 
 

@@ -14,7 +14,7 @@ from monitor.sim.organization import ScaleSet
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
 
-# The shapes of ARC's own output, as facts about the releases have them.
+# The formats of ARC's own output, as recorded for each release.
 NOT_FOUND = re.compile(r"RunnerScaleSetNotFoundException|No runner scale set found with identifier")
 CREDENTIALS = re.compile(r'registration-token failed\(status="40[134]\b|github api error: StatusCode 40[13]\b')
 NETWORK = re.compile(r"giving up after [2-9]\d* attempt\(s\)")
@@ -43,7 +43,7 @@ def test_listeners_are_selected_without_excluded_labels() -> None:
     assert [pod["metadata"]["name"] for pod in everything if selected(pod)] == [listener(world, "eu").name]
 
 
-def test_logs_and_lines_of_both_releases() -> None:
+def test_log_format_matches_the_release() -> None:
     for version, mark in (("0.14.2", 'msg="Getting next message"'), ("0.13.1", "\tGetting next message\t")):
         world, clock = started(120, arc_version=version)
         lines = [line for _, line in world.clusters["eu"].log(listener(world, "eu").uid).read(clock.now())]
@@ -94,7 +94,7 @@ def test_hung_listener_looks_healthy_and_logs_nothing() -> None:
     assert listener(world, "eu").session is not None
 
 
-def test_a_scale_set_that_github_has_lost() -> None:
+def test_listener_of_a_scale_set_deleted_on_github_exits_and_recovers_with_a_new_id() -> None:
     world, clock = started()
     world.faults.start("scale_set_deleted", cluster="eu", scale_set=NAME)
     assert NOT_FOUND.search(exit_evidence(world, clock, "eu", listener(world, "eu").name))
@@ -150,7 +150,7 @@ def test_restart_in_place_shows_a_back_off() -> None:
     assert {one["count"] for one in starts if one["reason"] == "Started"} == {status["restartCount"]}
 
 
-def test_a_controller_that_is_down_remakes_nothing() -> None:
+def test_controller_that_is_down_recreates_nothing() -> None:
     world, clock = started()
     world.faults.start("controller_down", cluster="eu")
     deployment = world.clusters["eu"].get("deployments", "arc-systems", "arc-gha-rs-controller")
@@ -206,7 +206,7 @@ def test_lost_runners_turn_offline_late_and_are_forgotten_after_a_day() -> None:
     assert statuses() == set()
 
 
-def test_idle_runners_of_a_warm_scale_set() -> None:
+def test_warm_scale_set_has_idle_runners() -> None:
     world, _ = started(interval=0, min_runners=2)
     scale_set: ScaleSet = world.scale_set("eu", NAME)
     assert [one.idle for one in scale_set.runners.values()] == [True, True]
@@ -227,7 +227,7 @@ def test_listener_pods_wait_where_their_image_can_not_be_pulled() -> None:
     assert listener(world, "eu").session is not None
 
 
-def test_a_missing_listener_is_no_object_at_all() -> None:
+def test_missing_listener_has_no_object() -> None:
     world, clock = started()
     world.faults.start("listener_missing", cluster="eu", scale_set=NAME)
     run(world, clock, 300)
@@ -297,7 +297,7 @@ def test_a_flapping_listener_comes_back_each_time() -> None:
     assert world.jobs.counts("eu").completed > 30
 
 
-def test_cluster_without_egress() -> None:
+def test_listener_without_egress_exits_with_a_network_error() -> None:
     world, clock = started()
     world.faults.start("egress_lost", cluster="eu")
     said = exit_evidence(world, clock, "eu", listener(world, "eu").name)
@@ -307,7 +307,7 @@ def test_cluster_without_egress() -> None:
     assert listener(world, "us").session is not None
 
 
-def test_listeners_do_not_feel_errors_of_the_rest_api_alone() -> None:
+def test_listeners_are_unaffected_by_errors_of_only_the_rest_api() -> None:
     world, clock = started()
     world.faults.start("github_errors", rest_only=True)
     run(world, clock, 300)

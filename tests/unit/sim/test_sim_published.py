@@ -1,4 +1,4 @@
-"""Every route of the simulated REST API, held against GitHub's published descriptions, successes and errors."""
+"""Every route of the simulated REST API, checked against GitHub's published descriptions, for successes and errors."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -108,7 +108,7 @@ async def play(github: GitHub, table: list[tuple[str, str, object, int]]) -> Non
 
 
 def a_company() -> tuple[World, SimClock]:
-    """An organisation in an enterprise, its runners at work, and a runner that the enterprise has."""
+    """An organisation in an enterprise, its busy runners, and an enterprise runner."""
     world, clock = started(300)
     world.github.add_enterprise("corp", "acme")
     return world, clock
@@ -243,7 +243,7 @@ def published(row: Row, base: str) -> tuple[str, str] | None:
 
 
 def test_every_route_is_in_a_description() -> None:
-    """But for the contents of repositories, which the cut of it that is kept for tests leaves out."""
+    """Except for repository contents, which the extract that the tests use omits."""
     bases = ("https://github.example/api/v3", "https://api.github.com")
     unknown = [row for row in TABLE if not any(published(row, base) for base in bases)]
     assert [row for row in unknown if not MAY_LACK.fullmatch(row.path)] == []
@@ -261,7 +261,7 @@ GROUP = {
 
 
 def exchange(**changes: Any) -> Exchange:
-    """An exchange that is as it should be, but for what a case changes."""
+    """Return a valid exchange, except for what a case changes."""
     known: dict[str, Any] = {
         "method": "GET",
         "path": f"{GROUPS}/2",

@@ -1,4 +1,4 @@
-"""What each release of ARC writes of its runners, as its own controller's source has it."""
+"""What each release of ARC writes about its runners, according to its controller's source."""
 
 from typing import Any
 
@@ -37,7 +37,7 @@ def test_only_a_job_makes_a_runner_running_since_0_15(release: str) -> None:
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_runners_that_crash(release: str) -> None:
+def test_crashing_runners_are_marked_failed_only_by_old_releases(release: str) -> None:
     """Up to 0.11 they fail in the end; later ARC replaces them, and their phase does not change at any time."""
     world, clock = started(interval=0, min_runners=2, arc_version=release)
     phase = runners(world)[0]["phase"]
@@ -59,7 +59,7 @@ def test_runners_that_crash(release: str) -> None:
 
 
 @pytest.mark.parametrize("release", ["0.12.1", "0.14.2", "0.15.0"])
-def test_runners_above_a_quota(release: str) -> None:
+def test_runners_above_a_quota_get_no_pod_until_there_is_room(release: str) -> None:
     """Up to 0.13.0 they fail for good; later they have neither pod nor phase until there is room."""
     world, clock = started(interval=0, min_runners=3, arc_version=release)
     world.faults.start("runner_quota", cluster="eu", runners=2)

@@ -1,4 +1,4 @@
-"""The simulated REST API: shapes, pages, ETags, limits, permissions, and what lands."""
+"""The simulated REST API: shapes, pages, ETags, limits, permissions, and which writes take effect."""
 
 import json
 
@@ -105,7 +105,7 @@ async def test_a_token_that_may_not_write_changes_nothing(token: str, status: in
         assert answer.headers["x-accepted-github-permissions"] == "organization_self_hosted_runners=write"
 
 
-async def test_replacing_an_access_list_lands_and_routes_jobs_at_once() -> None:
+async def test_replacing_an_access_list_applies_and_routes_jobs_at_once() -> None:
     world, clock = started()
     answer = await GitHub(world).ask(
         "PUT", f"{GROUPS}/3/repositories", {"selected_repository_ids": [501, 502, 503, 504]}
@@ -137,7 +137,7 @@ async def test_replacing_an_access_list_lands_and_routes_jobs_at_once() -> None:
         ("DELETE", "/orgs/acme/actions/runners/99", None, 404),
     ],
 )
-async def test_what_is_refused_does_not_land(method: str, path: str, body: object, status: int) -> None:
+async def test_refused_write_changes_nothing(method: str, path: str, body: object, status: int) -> None:
     world, _ = started(interval=0)
     answer = await GitHub(world).ask(method, path, body)
     assert answer.status == status
@@ -145,7 +145,7 @@ async def test_what_is_refused_does_not_land(method: str, path: str, body: objec
     assert world.github.landed == []
 
 
-async def test_single_repositories_come_and_go() -> None:
+async def test_single_repositories_are_added_and_removed() -> None:
     world, _ = started(interval=0)
     github = GitHub(world)
     assert (await github.ask("PUT", f"{GROUPS}/3/repositories/502")).status == 204
@@ -260,7 +260,7 @@ async def test_an_app_mints_tokens_that_expire() -> None:
     assert world.github.landed == []
 
 
-async def test_faults_of_the_front_door() -> None:
+async def test_github_faults_cause_errors_and_timeouts() -> None:
     world, _ = started(interval=0)
     github, faults = GitHub(world), world.faults
     faults.start("github_errors", status=502, html=True)

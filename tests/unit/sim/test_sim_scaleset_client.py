@@ -43,13 +43,13 @@ class Listener:
     fatal: list[str]
 
     async def says(self, text: str) -> None:
-        """Wait until it has said something; a listener that never does runs into the test's own limit."""
+        """Wait until the listener logs a text; if it never does, the test times out."""
         async with asyncio.timeout(30):
             while not any(text in line for line in self.lines):  # noqa: ASYNC110 - another process has no event for it
                 await asyncio.sleep(0.01)
 
     async def ends(self) -> str:
-        """Wait for its end and return the line that it ends with."""
+        """Wait for the listener to exit and return its last log line."""
         async with asyncio.timeout(30):
             assert await self.process.wait() == 1
             while not self.fatal:  # noqa: ASYNC110
@@ -116,7 +116,7 @@ def registered(world: World, group: str = "arc-eu") -> ScaleSet:
     return world.github.create_scale_set(found.id, "dev")
 
 
-async def test_the_real_client_gets_all_the_way_through() -> None:
+async def test_real_client_works_end_to_end() -> None:
     async with served() as (world, places):
         web = world.github.repository("web")
         assert web is not None
@@ -243,7 +243,7 @@ async def test_a_bad_token_is_refused_by_name(tmp_path: Path) -> None:
         assert 'registration-token failed(status="401 Unauthorized"' in await listener.ends()
 
 
-async def test_a_listener_may_show_itself_as_an_app(tmp_path: Path) -> None:
+async def test_listener_can_authenticate_as_an_app(tmp_path: Path) -> None:
     async with served() as (world, places):
         private, world.github.app_public_key = pem_pair()
         app = {"github_app_id": "77", "github_app_installation_id": 1, "github_app_private_key": private.decode()}
@@ -252,7 +252,7 @@ async def test_a_listener_may_show_itself_as_an_app(tmp_path: Path) -> None:
             await listener.says("Getting next message")
 
 
-async def test_listeners_of_several_accounts_and_a_repository_keep_apart(tmp_path: Path) -> None:
+async def test_listeners_of_several_accounts_and_a_repository_are_isolated(tmp_path: Path) -> None:
     async with served() as (world, places):
         github = world.github
         base = places.github.rpartition("/")[0]

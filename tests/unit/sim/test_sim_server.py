@@ -47,13 +47,13 @@ async def client(url: str, token: str, timeout: float = 10) -> AsyncIterator[Any
 
 
 async def until(condition: Any) -> None:
-    """Let the world go on until something holds; a world in which it never does runs into the test's own limit."""
+    """Advance the world until a condition holds; if it never does, the test times out."""
     async with asyncio.timeout(20):
         while not condition():  # noqa: ASYNC110 - the world has no event for it
             await asyncio.sleep(0.01)
 
 
-async def test_everything_answers_on_a_port_of_its_own() -> None:
+async def test_each_server_has_its_own_port() -> None:
     async with served() as (world, places):
         assert places.github == world.github.url
         await until(lambda: world.jobs.counts("eu").completed > 0)
@@ -105,7 +105,7 @@ async def test_down_region_refuses_connections_and_returns_on_the_same_port() ->
         assert answered == 200
 
 
-async def test_a_message_comes_while_it_is_waited_for() -> None:
+async def test_message_arrives_during_a_long_poll() -> None:
     async with served(interval=0) as (world, places), client(places.api, world.github.token) as github:
         minted = read(await github("POST", "/orgs/acme/actions/runners/registration-token"))
         http = HttpClient(places.api, timeout=10)
@@ -222,7 +222,7 @@ async def test_two_hundred_listeners_wait_at_once_and_each_gets_its_job() -> Non
     assert [json.loads(one["body"])[0]["requestLabels"] for one in messages] == [[f"set-{n}"] for n in range(count)]
 
 
-async def test_a_session_lives_for_as_long_as_its_listener_waits() -> None:
+async def test_session_lasts_as_long_as_its_listener_polls() -> None:
     port = held_port()
     world = build_world(time.time, url=organization_url(port), interval=0)
     world.github.stale_session = 0.05

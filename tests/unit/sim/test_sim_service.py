@@ -1,4 +1,4 @@
-"""The simulated Actions service, spoken to as ARC's client does."""
+"""The simulated Actions service, called as ARC's client does."""
 
 import base64
 import json
@@ -55,7 +55,7 @@ class Service:
         return made
 
 
-async def test_the_way_from_a_token_to_a_second_session_that_is_refused() -> None:
+async def test_token_opens_a_session_and_a_second_session_is_refused() -> None:
     world, _ = started(interval=0)
     service = await Service.registered(world)
     group = read(await service.ask("GET", "/_apis/runtime/runnergroups/", groupName="arc-us"))
@@ -141,7 +141,7 @@ async def test_a_listener_without_a_capacity_header_is_offered_every_job() -> No
     assert message["statistics"]["totalAvailableJobs"] == 60
 
 
-async def test_a_token_may_be_shown_as_a_password_as_older_controllers_do() -> None:
+async def test_token_is_accepted_as_a_password_as_older_controllers_send_it() -> None:
     world, _ = started(interval=0)
     http = HttpClient("http://github.example", timeout=5.0, app=github_app(world))
     tokens = "/api/v3/orgs/acme/actions/runners/registration-token"

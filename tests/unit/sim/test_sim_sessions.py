@@ -15,13 +15,13 @@ from monitor.sim.world import World
 
 URL = "https://github.example/acme"
 
-# The shapes of ARC's own output, as facts about the releases have them.
+# The formats of ARC's own output, as recorded for each release.
 CONFLICT_PHRASE = re.compile(r"[Rr]unner scale ?set (?P<name>\S+) already has an active session")
 CONFLICT_409 = re.compile(r'/sessions\?\S* failed\(status="409\b|actions error: StatusCode 409\b')
 
 
 def looks(world: World, clock: SimClock, cluster: str, count: int, every: float) -> Iterator[Any]:
-    """Look at a cluster's one listener pod again and again."""
+    """Read a cluster's only listener pod repeatedly."""
     for _ in range(count):
         run(world, clock, every, step=every)
         found = pods(world, cluster)
@@ -140,7 +140,7 @@ def test_a_copied_installation_makes_the_conflict_and_taking_it_away_ends_it() -
     assert len(world.github.scale_sets) == 2
 
 
-def test_an_orphaned_listener_fights_its_own_cluster() -> None:
+def test_orphaned_listener_conflicts_within_its_own_cluster() -> None:
     world, clock = started()
     world.faults.start("orphan_listener", cluster="eu", scale_set=NAME)
     run(world, clock, 60)
@@ -163,7 +163,7 @@ def test_changing_the_runner_group_leaves_a_second_listener_behind() -> None:
     assert world.scale_set("us", NAME).group_id == 4
 
 
-def test_a_listener_that_ran_out_of_memory_fights_its_own_session_until_it_expires() -> None:
+def test_listener_that_ran_out_of_memory_conflicts_with_its_own_session_until_it_expires() -> None:
     world, clock = started()
     world.faults.start("listener_oom", cluster="eu", scale_set=NAME)
     pod = pods(world, "eu")[0]
@@ -176,7 +176,7 @@ def test_a_listener_that_ran_out_of_memory_fights_its_own_session_until_it_expir
     assert listener(world, "eu").session is not None
 
 
-def test_a_session_that_the_service_never_lets_go() -> None:
+def test_stuck_session_blocks_the_listener_until_cleared() -> None:
     world, clock = started()
     world.faults.start("session_stuck", cluster="eu", scale_set=NAME)
     run(world, clock, 10 * world.github.stale_session)

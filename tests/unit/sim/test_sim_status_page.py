@@ -58,7 +58,7 @@ async def test_unknown_components_and_states_are_refused() -> None:
     assert world.faults.active == ()
 
 
-async def test_it_is_304_until_something_changes() -> None:
+async def test_page_returns_304_until_something_changes() -> None:
     world, clock = started(interval=0)
     first = await ask(world, "summary")
     run(world, clock, 60)
@@ -67,7 +67,7 @@ async def test_it_is_304_until_something_changes() -> None:
     assert (await ask(world, "summary", **{"if-none-match": first.headers["etag"]})).status == 200
 
 
-async def test_it_can_be_out_of_reach() -> None:
+async def test_page_can_be_unreachable() -> None:
     world, _ = started(interval=0)
     world.faults.start("status_unreachable")
     with pytest.raises(Unreachable):

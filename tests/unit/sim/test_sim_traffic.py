@@ -17,7 +17,7 @@ PODS = "/api/v1/namespaces/arc-systems/pods"
 
 
 async def fates(github: GitHub, count: int) -> Counter[str]:
-    """What becomes of as many requests."""
+    """Return the outcomes of the given number of requests."""
     seen: Counter[str] = Counter()
     for _ in range(count):
         try:
@@ -102,7 +102,7 @@ async def test_runners_and_groups_are_shown_late() -> None:
     assert (await github.get(f"{GROUPS}/3/repositories"))["total_count"] == 2
 
 
-async def test_an_error_can_be_a_page_and_an_answer_be_cut() -> None:
+async def test_error_can_be_html_and_a_response_can_be_truncated() -> None:
     world, _ = started(interval=0)
     github = GitHub(world)
     world.faults.start("github_errors", status=502, html=True)

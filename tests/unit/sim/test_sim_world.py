@@ -1,4 +1,4 @@
-"""The simulated world as a whole: jobs through faults and back, what always holds, and that it repeats itself."""
+"""The simulated world as a whole: jobs during and after faults, invariants, and determinism."""
 
 from collections import Counter
 from random import Random
@@ -104,7 +104,7 @@ def started_for(*names: FaultName) -> tuple[World, SimClock]:
 
 
 def check(world: World) -> None:
-    """Assert what holds of every world at every instant."""
+    """Assert the invariants of every world at every instant."""
     github = world.github
     live = github.jobs.live()
     for scale_set in github.scale_sets.values():
@@ -184,7 +184,7 @@ def test_a_half_dead_region_keeps_winning_jobs_that_get_stuck() -> None:
     assert (world.jobs.counts().stranded, world.jobs.counts().queued) == (0, 0)
 
 
-def test_a_dead_region_strands_what_was_bound_to_it() -> None:
+def test_dead_region_strands_its_assigned_jobs() -> None:
     world, clock = started()
     world.faults.start("region_dark", cluster="eu")
     running = world.jobs.counts("eu").running
@@ -228,7 +228,7 @@ def test_a_job_without_a_runner_is_cancelled_after_a_day() -> None:
 
 
 @pytest.mark.parametrize("name", list(FaultName))
-def test_every_fault_comes_by_name_and_goes_without_a_trace(name: FaultName) -> None:
+def test_every_fault_starts_by_name_and_clears_without_a_trace(name: FaultName) -> None:
     world, clock = started_for(name)
     args = ARGS.get(name, {})
     world.faults.start(name, **args)
@@ -326,7 +326,7 @@ def test_the_same_seed_gives_the_same_world() -> None:
 
 
 @pytest.mark.anyio
-async def test_the_same_seed_lands_the_same() -> None:
+async def test_same_seed_applies_the_same_writes() -> None:
     async def landed(seed: int) -> list[Landed]:
         world, clock = started(seed=seed)
         github = GitHub(world)
@@ -422,7 +422,7 @@ def test_world_recovers_from_any_faults(seed: int) -> None:
     assert well(world)
 
 
-def test_the_clock() -> None:
+def test_clock_advances_only_forwards_and_reports_a_leap_once() -> None:
     clock = SimClock(100.0)
     assert (clock.now(), clock(), clock.advance(5)) == (100.0, 100.0, 105.0)
     with pytest.raises(ValueError, match="backwards"):

@@ -97,7 +97,7 @@ def test_a_denied_or_expired_proposal_is_not_offered() -> None:
 
 
 async def sent(folder: Path, status: Status, links: Links | None) -> dict[str, Any]:
-    """What each receiver is sent about this status."""
+    """Return what each receiver is sent about this status."""
     for name in ("key", "url"):
         (folder / name).write_text(f"https://{name}.example/secret")
     peers = {name: Peer() for name in ("alertmanager", "key", "url", "hook")}
@@ -137,7 +137,7 @@ async def test_each_receiver_gets_the_link_and_everything_as_before(tmp_path: Pa
     assert [one for message in after["hook"] for one in message["alerts"] if "action_url" in one["annotations"]]
 
 
-def test_a_fault_that_becomes_urgent_has_the_link_in_slack_too() -> None:
+def test_problem_that_becomes_urgent_has_the_link_in_slack_too() -> None:
     annotations = {
         "summary": "Runners do not start",
         "remedy": "us-east can run the jobs: `arc-monitor failover linux`",

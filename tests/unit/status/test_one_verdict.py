@@ -1,4 +1,4 @@
-"""One fault, one answer: every place that can name a fault of a standby names it in the same words."""
+"""One problem, one answer: every output that can report a standby's problem uses the same words."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -83,14 +83,14 @@ FAULTS: dict[str, tuple[dict[str, Any], str, set[Callable[..., Any]]]] = {
 
 
 def answers(found: Found) -> dict[str, list[str]]:
-    """What each place says is wrong."""
+    """Return the problem that each output reports."""
     facts = found.facts()
     _, seen = assess(Memory(), facts.snapshot, facts.settings.fleet, {}, NOW)
     return {place.__name__: list(place(facts, seen)) for place in PLACES}
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_every_place_names_it_in_the_same_words(name: str) -> None:
+def test_every_output_describes_the_problem_in_the_same_words(name: str) -> None:
     observed, words, silent = FAULTS[name]
     reported = answers(Found(observed={CLUSTER: observed}))
     named = {place for place, texts in reported.items() if any(words in text for text in texts)}

@@ -1,4 +1,4 @@
-"""The sentence that says how a pool's jobs run, and what a later process knows of them."""
+"""The summary of a pool's jobs, and what a later process recovers of it."""
 
 from dataclasses import replace
 

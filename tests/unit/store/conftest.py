@@ -51,7 +51,7 @@ def plane(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
 
 @pytest.fixture
 def management(plane: ControlPlane, tmp_path: Path) -> RealManagement:
-    """A place of the test's own at the real API server."""
+    """A store location for this test only, on the real API server."""
     kubeconfig = plane.kubeconfig(tmp_path / "kubeconfig", STATE)
     access = dataclasses.replace(MANAGEMENT, name=f"test-{next(_names)}", kubeconfig=str(kubeconfig))
     return RealManagement(access)

@@ -31,7 +31,7 @@ class Killed(BaseException):
 
 
 def _mortal(api: ManagementApi, last: int, *, lands: bool) -> tuple[Store, ManagementProxy]:
-    """A store whose process dies with its ``last`` request, which still arrives if it ``lands``."""
+    """A store whose process crashes at its ``last`` request, which still takes effect if it ``lands``."""
     proxy = ManagementProxy(api)
     left = last
 
@@ -59,7 +59,7 @@ async def _whole(store: Store) -> object:
 
 @pytest.mark.parametrize("lands", [True, False], ids=["lands", "lost"])
 @pytest.mark.parametrize("what", [_begin, _finish])
-async def test_killed_with_any_request_it_has_happened_or_not(
+async def test_commit_is_atomic_after_a_crash_at_any_request(
     what: Callable[[Store], Awaitable[None]], *, lands: bool
 ) -> None:
     happened = []
@@ -86,7 +86,7 @@ async def test_killed_with_any_request_it_has_happened_or_not(
             () if what is _begin else (LAST,),
         )
         assert await _whole(reader) == after
-        # The next writer completes what the dead one had begun to carry over.
+        # The next writer completes what the crashed one had begun to copy.
         await reader.save_pool(state("windows", 0), expected_epoch=None)
         assert await _whole(management_store(api, FakeClock())) == (
             after[0] | {"windows": state("windows", 0)},
@@ -133,7 +133,7 @@ async def test_unreachable_store_is_reported() -> None:
     assert await store.history() == ()
 
 
-async def test_what_others_do_to_our_config_maps_is_no_change_of_ours() -> None:
+async def test_external_touch_of_our_config_maps_does_not_count_as_a_change() -> None:
     api = ManagementApi(MANAGEMENT.namespace)
     store = management_store(api, FakeClock())
     await _begin(store)
@@ -144,7 +144,7 @@ async def test_what_others_do_to_our_config_maps_is_no_change_of_ours() -> None:
     assert dict(await store.pools()) == {one.pool: one for one in ENDED}
 
 
-async def test_what_others_wrote_beside_our_data_stays() -> None:
+async def test_external_data_next_to_ours_is_kept() -> None:
     api, clock = ManagementApi(MANAGEMENT.namespace), FakeClock()
     store = management_store(api, clock)
     await store.publish(b"1", 1.0)
@@ -178,7 +178,7 @@ async def test_a_journal_that_was_deleted_loses_nothing() -> None:
 
 
 @pytest.mark.parametrize("whole", [True, False])
-async def test_a_backup_applied_under_a_running_leader_sets_nothing_back(whole: bool) -> None:
+async def test_backup_applied_under_a_running_leader_reverts_nothing(whole: bool) -> None:
     api, clock = ManagementApi(MANAGEMENT.namespace), FakeClock()
     leader = management_store(api, clock)
     await _begin(leader)
@@ -199,7 +199,7 @@ async def test_a_backup_applied_under_a_running_leader_sets_nothing_back(whole: 
 
 @dataclass
 class Turns:
-    """Writers that take turns with every request, in an order that is drawn."""
+    """Writers that take turns at every request, in a generated order."""
 
     api: ManagementApi
     waiting: dict[str, tuple[asyncio.Future[None], ManagementProxy]] = field(default_factory=dict)
@@ -218,7 +218,7 @@ class Turns:
 
 @dataclass
 class Done:
-    """What writers were told has happened."""
+    """The writes that were reported as successful."""
 
     begun: set[str] = field(default_factory=set)
     finished: set[str] = field(default_factory=set)
@@ -226,7 +226,7 @@ class Done:
 
 
 async def _write(name: str, store: Store, plan: list[tuple[str, tuple[str, ...]]], done: Done) -> None:
-    """Carry a writer's plan out; whatever is refused is given up."""
+    """Run a writer's plan, dropping whatever is refused."""
     for number, (what, pools) in enumerate(plan):
         at = float(number * 2 + (name == "b"))
         try:
@@ -270,7 +270,7 @@ async def test_two_writers_in_any_order_lose_nothing(
     }
     epochs: dict[str, int] = {}
     while any(not task.done() for task in tasks.values()):
-        # Nobody waits for time here, only for the other task to come to its next request.
+        # This doesn't wait for time to pass, only for the other task to reach its next request.
         while any(not task.done() and name not in turns.waiting for name, task in tasks.items()):  # noqa: ASYNC110
             await asyncio.sleep(0)
         if not turns.waiting:

@@ -20,7 +20,7 @@ PLACE = ("leases", MANAGEMENT.namespace, MANAGEMENT.name)
 
 
 class Scene:
-    """Two processes, each with a way of its own to the API server."""
+    """Two processes, each with its own connection to the API server."""
 
     def __init__(self) -> None:
         self.clock = FakeClock()
@@ -53,7 +53,7 @@ async def test_the_lease_names_the_leader(scene: Scene) -> None:
     assert (scene.spec()["holderIdentity"], scene.spec()["leaseTransitions"]) == ("b", 1)
 
 
-async def test_it_is_renewed_every_sixth_of_its_time_however_often_one_asks(scene: Scene) -> None:
+async def test_lease_is_renewed_every_sixth_of_its_duration_however_often_it_is_acquired(scene: Scene) -> None:
     await scene.a.acquire()
     del scene.api.asked[:]
     for _ in range(60):
@@ -73,7 +73,7 @@ async def test_the_time_left_counts_from_before_the_renewal_was_sent(scene: Scen
     assert scene.a.remaining() == LASTS - 7.0
 
 
-async def test_dead_holder_s_lease_is_free_after_its_full_duration(scene: Scene) -> None:
+async def test_dead_holders_lease_is_free_after_its_full_duration(scene: Scene) -> None:
     await scene.a.acquire()
     died = scene.clock.now()
     while not await scene.b.acquire():
@@ -122,7 +122,7 @@ async def test_renewal_that_fails_has_no_effect_while_time_is_left(scene: Scene)
 
 
 async def test_the_holder_of_the_lease_is_unknown_until_the_next_request(scene: Scene) -> None:
-    """Else a cycle that asks between two tries would take it that another leads, and tell people nothing."""
+    """Otherwise a cycle between two attempts would assume that another process leads, and send no notifications."""
     scene.proxies["a"].away = True
     for _ in range(8):
         with pytest.raises(Transient):
@@ -133,7 +133,7 @@ async def test_the_holder_of_the_lease_is_unknown_until_the_next_request(scene: 
     assert await scene.a.acquire()
 
 
-async def test_a_renewal_whose_answer_was_lost_is_found_again(scene: Scene) -> None:
+async def test_renewal_with_a_lost_response_is_recognised(scene: Scene) -> None:
     await scene.a.acquire()
     scene.clock.advance(10.0)
     scene.proxies["a"].mute = True
@@ -147,7 +147,7 @@ async def test_a_renewal_whose_answer_was_lost_is_found_again(scene: Scene) -> N
     assert scene.a.remaining() == LASTS
 
 
-async def test_a_first_taking_whose_answer_was_lost_is_found_again(scene: Scene) -> None:
+async def test_first_acquisition_with_a_lost_response_is_recognised(scene: Scene) -> None:
     scene.proxies["a"].mute = True
     with pytest.raises(Transient):
         await scene.a.acquire()
@@ -157,7 +157,7 @@ async def test_a_first_taking_whose_answer_was_lost_is_found_again(scene: Scene)
     assert await scene.a.acquire()
 
 
-async def test_a_process_started_again_waits_as_any_other(scene: Scene) -> None:
+async def test_restarted_process_waits_like_any_other(scene: Scene) -> None:
     await scene.a.acquire()
     again = KubernetesLease(lambda: ManagementProxy(scene.api), MANAGEMENT, LASTS, now=scene.clock.now)
     assert not await again.acquire()
@@ -180,7 +180,7 @@ async def test_a_lease_that_was_taken_by_hand_is_lost(scene: Scene) -> None:
     assert scene.a.remaining() < 0
 
 
-async def test_a_lease_that_was_deleted_by_hand_is_made_again(scene: Scene) -> None:
+async def test_lease_that_was_deleted_by_hand_is_recreated(scene: Scene) -> None:
     await scene.a.acquire()
     del scene.api.objects[PLACE]
     scene.clock.advance(10.0)
@@ -188,7 +188,7 @@ async def test_a_lease_that_was_deleted_by_hand_is_made_again(scene: Scene) -> N
     assert scene.spec()["holderIdentity"] == "a"
 
 
-async def test_what_others_wrote_on_the_lease_stays(scene: Scene) -> None:
+async def test_external_fields_on_the_lease_are_kept(scene: Scene) -> None:
     await scene.a.acquire()
     theirs = {"labels": {"backup": "no"}, "annotations": {"a": "b"}, "ownerReferences": [{"uid": "1"}]}
     scene.api.objects[PLACE]["metadata"] |= theirs
@@ -233,7 +233,7 @@ async def test_missing_permission_raises_instead_of_returning_false() -> None:
     )
 )
 @settings(max_examples=100, deadline=None)
-async def test_never_do_two_believe_that_they_hold_it(steps: list[tuple[str, object]]) -> None:
+async def test_two_processes_never_both_believe_that_they_hold_the_lease(steps: list[tuple[str, object]]) -> None:
     scene = Scene()
     leases = {"a": scene.a, "b": scene.b}
     starts = 0

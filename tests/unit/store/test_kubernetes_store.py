@@ -47,18 +47,18 @@ def store(api: ManagementApi, clock: FakeClock) -> KubernetesStore:
 
 
 def _noise(length: int) -> str:
-    """Text that can't be packed."""
+    """Return incompressible text."""
     return random.Random(length).randbytes(length).hex()  # noqa: S311 - no secret
 
 
-async def test_a_pool_s_state_is_text_that_people_can_read(api: ManagementApi, store: KubernetesStore) -> None:
+async def test_pool_state_is_human_readable_text(api: ManagementApi, store: KubernetesStore) -> None:
     await store.save_pool(state(epoch=0), expected_epoch=None)
     found = api.objects["configmaps", "arc-monitor", "arc-monitor-pool-linux"]
     assert json.loads(found["data"]["state"])["open"] == ["eu-west"]
     assert found["metadata"]["labels"]["app.kubernetes.io/instance"] == "arc-monitor"
 
 
-async def test_what_a_newer_version_wrote_is_refused_and_left_alone(api: ManagementApi, clock: FakeClock) -> None:
+async def test_data_of_a_newer_version_is_refused_and_left_alone(api: ManagementApi, clock: FakeClock) -> None:
     store = management_store(api, clock)
     await store.save_pool(state(epoch=0), expected_epoch=None)
     found = api.objects["configmaps", "arc-monitor", "arc-monitor-pool-linux"]
@@ -85,21 +85,21 @@ async def test_any_two_pools_have_two_config_maps(store: KubernetesStore, pools:
     assert len({object_name("pool", pool) for pool in pools}) == 2
 
 
-async def test_two_stores_in_one_namespace_know_nothing_of_each_other(api: ManagementApi, clock: FakeClock) -> None:
+async def test_two_stores_in_one_namespace_are_isolated(api: ManagementApi, clock: FakeClock) -> None:
     one = management_store(api, clock)
     other = KubernetesStore(Objects(ManagementProxy(api), dataclasses.replace(MANAGEMENT, name="other")), clock)
     await one.save_pool(state(), expected_epoch=None)
     assert await other.pools() == {}
 
 
-async def test_history_is_kept_by_number(store: KubernetesStore) -> None:
+async def test_history_is_limited_by_count(store: KubernetesStore) -> None:
     await store.record(*(entry(float(at)) for at in range(HISTORY_KEPT)))
     await store.record(*(entry(float(at)) for at in range(HISTORY_KEPT, HISTORY_KEPT + 5)))
     kept = await store.history(limit=2 * HISTORY_KEPT)
     assert (len(kept), kept[0].at, kept[-1].at) == (HISTORY_KEPT, HISTORY_KEPT + 4, 5.0)
 
 
-async def test_history_is_kept_by_size(api: ManagementApi, store: KubernetesStore) -> None:
+async def test_history_is_limited_by_size(api: ManagementApi, store: KubernetesStore) -> None:
     for at in range(12):
         await store.record(HistoryEntry(float(at), "linux", "note", _noise(30_000 + at)))
     kept = await store.history()
@@ -109,7 +109,7 @@ async def test_history_is_kept_by_size(api: ManagementApi, store: KubernetesStor
     assert len(packed) * 3 / 4 <= HISTORY_BYTES
 
 
-async def test_ended_switches_are_kept_by_number_and_for_a_day(store: KubernetesStore, clock: FakeClock) -> None:
+async def test_ended_switches_are_limited_by_count_but_kept_for_a_day(store: KubernetesStore, clock: FakeClock) -> None:
     for epoch in range(1, SWITCHES_KEPT + 6):
         now = clock.now()
         one = intent(f"i{epoch:03}", epoch=epoch, created_at=now)
@@ -124,8 +124,8 @@ async def test_ended_switches_are_kept_by_number_and_for_a_day(store: Kubernetes
     assert (len(kept), kept[-1].id) == (SWITCHES_KEPT, "last")
 
 
-async def test_long_answers_are_forgotten_before_there_is_no_room(store: KubernetesStore, clock: FakeClock) -> None:
-    """A ConfigMap takes a mebibyte, and nobody could ask for anything any more."""
+async def test_long_answers_are_pruned_before_the_config_map_is_full(store: KubernetesStore, clock: FakeClock) -> None:
+    """A ConfigMap holds one mebibyte; once it is full, no request could be submitted."""
     dice = random.Random(1)  # noqa: S311 - text that can't be packed
     for number in range(8):
         clock.advance(1.0)
@@ -139,7 +139,7 @@ async def test_long_answers_are_forgotten_before_there_is_no_room(store: Kuberne
     assert await store.request("r0") is None
 
 
-async def test_answered_requests_are_kept_by_number(store: KubernetesStore, clock: FakeClock) -> None:
+async def test_answered_requests_are_limited_by_count(store: KubernetesStore, clock: FakeClock) -> None:
     for number in range(ANSWERED_KEPT + 3):
         clock.advance(1.0)
         one = request(f"r{number}")
@@ -178,7 +178,7 @@ async def test_oversized_status_is_dropped_and_reported(store: KubernetesStore, 
     assert await store.published() == (3.0, b"small again")
 
 
-async def test_a_large_status_is_written_more_seldom(store: KubernetesStore, clock: FakeClock) -> None:
+async def test_large_status_is_written_less_often(store: KubernetesStore, clock: FakeClock) -> None:
     large = _noise(160 * 1024).encode()
     await store.publish(large, 0.0)
     seen = []
@@ -211,9 +211,7 @@ async def test_a_quiet_cycle_costs_one_reading(api: ManagementApi, clock: FakeCl
     assert api.asked == ["GET configmaps", "PUT configmaps/arc-monitor-status"]
 
 
-async def test_a_reading_is_used_again_only_for_a_moment_and_never_for_a_write(
-    api: ManagementApi, clock: FakeClock
-) -> None:
+async def test_read_is_cached_only_briefly_and_never_for_a_write(api: ManagementApi, clock: FakeClock) -> None:
     mine, other = management_store(api, clock, reuse=1.0), management_store(api, clock)
     await mine.save_pool(state(epoch=0), expected_epoch=None)
     await other.begin(intent(), [state(intent="i1")])
@@ -247,7 +245,7 @@ async def test_an_api_server_that_hangs_is_waited_for_once_a_cycle(api: Manageme
     assert await store.pools() == {}
 
 
-async def test_a_clock_that_was_set_back_makes_no_reading_last(api: ManagementApi, clock: FakeClock) -> None:
+async def test_clock_set_back_does_not_extend_a_cached_read(api: ManagementApi, clock: FakeClock) -> None:
     mine, other = management_store(api, clock, reuse=1.0), management_store(api, clock)
     assert await mine.pauses() == ()
     clock.advance(-3600.0)
@@ -280,7 +278,7 @@ async def test_missing_namespace_is_reported() -> None:
 
 
 @pytest.mark.real("kube-apiserver")
-async def test_people_need_no_more_than_to_read_and_to_hand_in(plane: ControlPlane, tmp_path: Path) -> None:
+async def test_operators_only_need_permission_to_read_and_submit_requests(plane: ControlPlane, tmp_path: Path) -> None:
     place = RealManagement(dataclasses.replace(MANAGEMENT, kubeconfig=str(plane.kubeconfig(tmp_path / "ours", STATE))))
     daemon = place.store(FakeClock())
     await daemon.publish(b"status", 1.0)
@@ -298,7 +296,7 @@ async def test_people_need_no_more_than_to_read_and_to_hand_in(plane: ControlPla
 
 
 @pytest.mark.real("kube-apiserver")
-async def test_the_rights_to_watch_clusters_are_no_rights_to_our_state(plane: ControlPlane, tmp_path: Path) -> None:
+async def test_permission_to_watch_clusters_gives_no_access_to_our_state(plane: ControlPlane, tmp_path: Path) -> None:
     access = dataclasses.replace(MANAGEMENT, kubeconfig=str(plane.kubeconfig(tmp_path / "kubeconfig", READER)))
     store = KubernetesStore(Objects(connect_management(access, TIMEOUT), access), FakeClock())
     with pytest.raises(Unauthorised, match="no RBAC permission to list configmaps"):

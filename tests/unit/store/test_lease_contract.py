@@ -61,7 +61,7 @@ async def test_a_new_lease_has_no_holder(candidates: Candidates) -> None:
     assert candidates.a.remaining() > 59
 
 
-async def test_one_holds_it_and_the_others_do_not(candidates: Candidates) -> None:
+async def test_only_one_candidate_holds_the_lease(candidates: Candidates) -> None:
     answers = [await lease.acquire() for lease in (candidates.a, candidates.b, candidates.c)]
     assert answers == [True, False, False]
     assert candidates.b.remaining() < 0

@@ -1,4 +1,4 @@
-"""The flight recorder: frames come back as they were, it stays within its bounds, and it is never in the way."""
+"""The flight recorder: frames read back unchanged, its size is bounded, and it never blocks the daemon."""
 
 import asyncio
 import re
@@ -73,7 +73,7 @@ def test_a_frame_reads_the_same_whatever_was_written_before_it(stories: list[obj
         assert frame.at == status.at
 
 
-def test_what_is_learned_is_in_key_frames_alone_and_known_in_all() -> None:
+def test_learned_data_is_stored_only_in_key_frames_and_available_in_all() -> None:
     status = samples.all_healthy(T)
     starts = {f"linux@{number}": StartTimes(number, (15, 480)) for number in range(50)}
     observer = replace(status.snapshot.observer, starts=starts)
@@ -86,8 +86,8 @@ def test_what_is_learned_is_in_key_frames_alone_and_known_in_all() -> None:
     assert b"linux@" not in zlib.decompress(second)
 
 
-def test_idle_fleet_needs_few_requests() -> None:
-    """What says the same again is not written again, only the time at which it did."""
+def test_unchanged_fleet_needs_only_a_small_frame() -> None:
+    """Unchanged data is not written again, only the time at which it was read."""
     writer, first = FrameWriter(), samples.all_healthy(T)
     whole = writer.key_frame(first)
     snapshot = first.snapshot
@@ -123,7 +123,7 @@ def test_version_1_can_read_every_exit_cause(cause: ExitCause) -> None:
     } <= VERSION_1
 
 
-def test_a_cause_of_a_later_version_has_no_name() -> None:
+def test_exit_cause_of_a_later_version_is_read_as_other() -> None:
     assert msgspec.json.decode(b'"a-cause-to-come"', type=ExitCause) is ExitCause.OTHER
 
 
@@ -133,7 +133,7 @@ async def test_frames_come_back_in_order(path: str) -> None:
     assert [frame.at for frame in frames(path, since=T + 20.0, until=T + 30.0)] == [T + 20.0, T + 25.0, T + 30.0]
 
 
-async def test_what_is_too_old_is_forgotten_by_whole_segments(path: str) -> None:
+async def test_old_frames_are_pruned_by_whole_segments(path: str) -> None:
     await record(path, (samples.all_healthy(T + 60.0 * n) for n in range(60)), max_age=1200.0)
     kept = [frame.at for frame in frames(path)]
     newest = T + 60.0 * 59
@@ -141,7 +141,7 @@ async def test_what_is_too_old_is_forgotten_by_whole_segments(path: str) -> None
     assert newest - 1200.0 - 2 * SEGMENT_SECONDS <= kept[0] <= newest - 1200.0
 
 
-def test_the_oldest_is_forgotten_when_the_file_grows_too_large(path: str) -> None:
+def test_oldest_frames_are_pruned_when_the_file_grows_too_large(path: str) -> None:
     count, step = 400, 60.0
     asyncio.run(record(path, (STORIES[n % 2](T + step * n) for n in range(count)), max_size=100_000))
     kept = [frame.at for frame in frames(path)]
@@ -151,7 +151,7 @@ def test_the_oldest_is_forgotten_when_the_file_grows_too_large(path: str) -> Non
 
 
 async def test_two_processes_that_write_at_once_can_both_be_read(path: str) -> None:
-    """Such as one that was started by mistake: the file is one's, and so is every segment."""
+    """For example, a second process started by mistake: each segment in the file belongs to one process."""
     one, two = recorder(path), recorder(path)
     for turn in range(4):
         one.record(samples.all_healthy(T + 10.0 * turn))
@@ -161,13 +161,13 @@ async def test_two_processes_that_write_at_once_can_both_be_read(path: str) -> N
     assert [frame.at for frame in frames(path)] == [T + 5.0 * turn for turn in range(8)]
 
 
-async def test_a_restart_goes_on_in_the_same_file(path: str) -> None:
+async def test_restart_continues_in_the_same_file(path: str) -> None:
     await record(path, iter([samples.all_healthy(T)]))
     await record(path, iter([samples.conflict(T + 5.0)]))
     assert [frame.at for frame in frames(path)] == [T, T + 5.0]
 
 
-async def test_a_damaged_frame_ends_its_segment_and_no_more(path: str) -> None:
+async def test_damaged_frame_ends_only_its_own_segment(path: str) -> None:
     await record(path, (samples.all_healthy(T + SEGMENT_SECONDS / 4 * n) for n in range(12)))
     with sqlite3.connect(path) as sql:
         sql.execute("UPDATE frame SET body = x'00' WHERE seq = 2")
@@ -176,7 +176,7 @@ async def test_a_damaged_frame_ends_its_segment_and_no_more(path: str) -> None:
     assert kept == [T, *(T + SEGMENT_SECONDS / 4 * n for n in range(4, 12))]
 
 
-async def test_it_can_be_read_while_it_is_written(path: str) -> None:
+async def test_recording_can_be_read_while_it_is_written(path: str) -> None:
     one = recorder(path)
     one.record(samples.all_healthy(T))
     assert [frame.at for frame in frames(path)] == [T]
@@ -186,7 +186,7 @@ async def test_it_can_be_read_while_it_is_written(path: str) -> None:
 
 
 async def test_unwritable_disk_stops_only_the_recording(path: str) -> None:
-    """One line when it stands still, one when it goes on; the first frame after that is a whole one."""
+    """One log line when recording stops, one when it resumes; the first frame after that is a key frame."""
     one = recorder(path)
     one.record(samples.all_healthy(T))
     with sqlite3.connect(path) as sql:
@@ -254,7 +254,7 @@ async def test_the_thread_writes_what_the_loop_hands_over(path: str) -> None:
     assert [frame.at for frame in frames(path)] == [T]
 
 
-async def test_a_file_that_a_full_disk_left_half_made_is_made_by_the_next_start(path: str) -> None:
+async def test_file_left_incomplete_by_a_full_disk_is_created_on_the_next_start(path: str) -> None:
     with closing(sqlite3.connect(path)) as sql:
         sql.execute("PRAGMA max_page_count = 3")
         with pytest.raises(sqlite3.OperationalError, match="full"):
@@ -263,7 +263,7 @@ async def test_a_file_that_a_full_disk_left_half_made_is_made_by_the_next_start(
     assert [frame.at for frame in frames(path)] == [T]
 
 
-def test_another_program_s_file_is_left_alone(path: str) -> None:
+def test_file_of_another_program_is_left_alone(path: str) -> None:
     with sqlite3.connect(path) as sql:
         sql.execute("CREATE TABLE precious (thing)")
     sql.close()
@@ -273,7 +273,7 @@ def test_another_program_s_file_is_left_alone(path: str) -> None:
         list(frames(path))
 
 
-async def test_a_newer_version_s_file_is_not_touched(path: str) -> None:
+async def test_file_of_a_newer_version_is_not_touched(path: str) -> None:
     await record(path, iter([samples.all_healthy(T)]))
     with sqlite3.connect(path) as sql:
         sql.execute("PRAGMA user_version = 99")
@@ -283,7 +283,7 @@ async def test_a_newer_version_s_file_is_not_touched(path: str) -> None:
 
 
 @pytest.mark.parametrize("content", [None, b"", b"no database at all" * 100])
-def test_no_recording_is_one_clear_line(path: str, content: bytes | None) -> None:
+def test_missing_recording_gives_a_one_line_error(path: str, content: bytes | None) -> None:
     if content is not None:
         Path(path).write_bytes(content)
     with pytest.raises(Permanent, match="recording"):

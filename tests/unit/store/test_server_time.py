@@ -1,4 +1,4 @@
-"""Stored moments are GitHub's, and each process reads them by its own clock."""
+"""Timestamps are stored in GitHub's time, and each process converts them to its own clock."""
 
 from dataclasses import replace
 
@@ -21,7 +21,9 @@ def store() -> SqliteStore:
 
 
 @pytest.mark.parametrize("error", [HOUR, -2 * HOUR])
-async def test_a_moment_stored_by_a_wrong_clock_is_right_for_the_others(store: SqliteStore, error: float) -> None:
+async def test_timestamp_stored_by_a_wrong_clock_is_correct_for_other_processes(
+    store: SqliteStore, error: float
+) -> None:
     wrong = by_server_time(store, lambda: error)
     now = AT + error
     fence = Fence("east", "s-1", now, "upgrade", until=now + 1800.0)
@@ -45,7 +47,7 @@ async def test_pools_are_converted_again_only_after_a_write_or_a_clock_change(st
     assert (await ours.pools())["linux"].fences == ()
 
 
-async def test_everything_of_a_switch_moves_and_nothing_else(store: SqliteStore) -> None:
+async def test_only_the_timestamps_of_a_switch_are_converted(store: SqliteStore) -> None:
     error = [HOUR]
     ours, one = by_server_time(store, lambda: error[0]), intent("s-1")
     await ours.begin(one, [replace(state("linux"), epoch=1, intent="s-1")])
@@ -63,14 +65,14 @@ async def test_everything_of_a_switch_moves_and_nothing_else(store: SqliteStore)
 @pytest.mark.parametrize(
     ("arguments", "new", "taken_up"),
     [
-        # A command's clock is its own until the leader has read the request.
+        # A request keeps its command's clock until the leader has read it.
         ({"until": "60.0"}, {"until": "60.0"}, {"until": "3660.0"}),
         # A time of day means the same everywhere.
         ({"at": "60.0", "until": "90.0"}, {"at": "3660.0", "until": "3690.0"}, {"at": "3660.0", "until": "3690.0"}),
         ({"at": "tonight"}, {"at": "tonight"}, {"at": "tonight"}),
     ],
 )
-async def test_the_times_of_a_request(
+async def test_request_times_are_converted_once_the_leader_has_read_it(
     store: SqliteStore, arguments: dict[str, str], new: dict[str, str], taken_up: dict[str, str]
 ) -> None:
     ours = by_server_time(store, lambda: HOUR)

@@ -1,4 +1,4 @@
-"""A file that another process is making at this very moment is never taken for another program's."""
+"""A file that another process is still creating is never mistaken for another program's."""
 
 import asyncio
 import sqlite3
@@ -31,7 +31,7 @@ def make_recording(path: Path) -> None:
 
 @pytest.mark.parametrize(("make", "made"), [(make_store, STORE), (make_recording, RECORDING)], ids=["store", "frames"])
 @pytest.mark.parametrize("statement", [1, 2, 3, 4])
-def test_whose_a_file_is_comes_from_one_moment(
+def test_file_header_is_read_atomically(
     tmp_path: Path, make: Callable[[Path], None], made: tuple[int, int], statement: int
 ) -> None:
     path, seen = tmp_path / "file.db", 0
@@ -49,7 +49,7 @@ def test_whose_a_file_is_comes_from_one_moment(
         assert (version, owner, bool(things)) in {(0, 0, False), (*made, True)}
 
 
-def test_a_log_ahead_waits_for_who_holds_the_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_enabling_wal_waits_for_the_lock_holder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "file.db"
     with closing(sqlite3.connect(path, timeout=0)) as one, closing(sqlite3.connect(path, isolation_level=None)) as two:
         two.execute("BEGIN EXCLUSIVE")
@@ -68,7 +68,7 @@ def test_a_log_ahead_waits_for_who_holds_the_file(tmp_path: Path, monkeypatch: p
 
 @pytest.mark.parametrize("make", [make_store, make_recording])
 @pytest.mark.parametrize(("before", "after"), [(None, 0o600), (0o644, 0o640), (0o660, 0o660)])
-def test_others_may_not_read_what_is_stored(
+def test_other_users_cannot_read_the_store(
     tmp_path: Path, make: Callable[[Path], None], before: int | None, after: int
 ) -> None:
     path = tmp_path / "file.db"
@@ -79,7 +79,7 @@ def test_others_may_not_read_what_is_stored(
     assert {file.stat().st_mode & 0o777 for file in tmp_path.iterdir()} == {after}
 
 
-def test_others_may_not_hold_the_lock(tmp_path: Path) -> None:
+def test_other_users_cannot_hold_the_lock(tmp_path: Path) -> None:
     lease = FileLease(str(tmp_path / "state.db"))
     Path(lease.path).touch(mode=0o644)
     assert asyncio.run(lease.acquire())

@@ -1,4 +1,4 @@
-"""What is stored is read back as it was, by this version and by its neighbours."""
+"""Stored values read back unchanged, in this version and in adjacent versions."""
 
 import dataclasses
 import json
@@ -55,7 +55,7 @@ def test_any_mapping_can_be_stored() -> None:
 
 
 @pytest.mark.parametrize("at", [math.inf, -math.inf, math.nan])
-def test_what_could_not_be_read_back_is_not_stored(at: float) -> None:
+def test_value_that_could_not_be_read_back_is_not_stored(at: float) -> None:
     with pytest.raises(Permanent, match="can't store Pause"):
         encode(Pause("linux", "ann", "upgrade", 0.0, at))
     with pytest.raises(Permanent, match="can't store Request"):

@@ -1,4 +1,4 @@
-"""What every store promises. Each promise is tried with one handle, and with a daemon's and a command's."""
+"""The contract of every store. Each rule is tested with one handle, and with a daemon's and a command's."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -32,7 +32,7 @@ DAY = 86400.0
 
 @dataclass
 class Handles:
-    """Two ways to one store: they are the same object for a store that lives in one process."""
+    """Two handles to one store; they are the same object for an in-process store."""
 
     daemon: Store
     command: Store
@@ -124,7 +124,7 @@ async def test_a_pool_that_was_changed_meanwhile_is_not_saved(handles: Handles, 
     assert await handles.daemon.pools() == {"linux": state(epoch=1)}
 
 
-async def test_a_pool_that_is_not_there_has_no_epoch(handles: Handles) -> None:
+async def test_missing_pool_has_no_epoch(handles: Handles) -> None:
     with pytest.raises(Conflict, match=r"pool linux was changed .*epoch none, expected 3"):
         await handles.daemon.save_pool(state(epoch=4), expected_epoch=3)
     assert await handles.daemon.pools() == {}
@@ -181,7 +181,7 @@ async def test_one_switch_at_a_time_on_a_pool(handles: Handles) -> None:
     assert [each.id for each in await handles.daemon.running()] == ["i1", "i3"]
 
 
-async def test_of_two_that_begin_at_once_one_begins(handles: Handles) -> None:
+async def test_only_one_of_two_concurrent_switches_begins(handles: Handles) -> None:
     for epoch in range(1, 21):
         rivals = [intent(f"{name}{epoch}", epoch=epoch) for name in "ab"]
         begun = [
@@ -195,7 +195,7 @@ async def test_of_two_that_begin_at_once_one_begins(handles: Handles) -> None:
         await handles.command.finish(ended(winner), [state(epoch=epoch)], entry())
 
 
-async def test_a_switch_s_name_is_used_once(handles: Handles) -> None:
+async def test_switch_id_is_used_only_once(handles: Handles) -> None:
     first = intent()
     await handles.daemon.begin(first, [state()])
     await handles.daemon.finish(ended(first), [state()], entry())
@@ -204,7 +204,7 @@ async def test_a_switch_s_name_is_used_once(handles: Handles) -> None:
     assert await handles.daemon.pools() == {"linux": state()}
 
 
-async def test_a_switch_s_progress_is_kept(handles: Handles) -> None:
+async def test_switch_progress_is_kept(handles: Handles) -> None:
     running = intent()
     await handles.daemon.begin(running, [state()])
     further = replace(running, phase=Phase.SHUTTING, note="opened")
@@ -258,7 +258,7 @@ async def test_a_switch_ends_at_its_epoch_or_the_next(handles: Handles, epoch: i
     assert await handles.command.pools() == {"linux": state(epoch=2)}
 
 
-async def test_progress_is_no_end_and_an_end_is_no_progress(handles: Handles) -> None:
+async def test_finish_needs_an_outcome_and_saving_progress_rejects_one(handles: Handles) -> None:
     running = intent()
     await handles.daemon.begin(running, [state()])
     with pytest.raises(Conflict, match="has no outcome yet"):
@@ -268,7 +268,7 @@ async def test_progress_is_no_end_and_an_end_is_no_progress(handles: Handles) ->
     assert await handles.daemon.running() == (running,)
 
 
-async def test_an_unknown_switch_has_neither_progress_nor_end(handles: Handles) -> None:
+async def test_unknown_switch_cannot_be_saved_or_finished(handles: Handles) -> None:
     for call in (handles.daemon.save_intent(intent()), handles.daemon.finish(ended(intent()), [], entry())):
         with pytest.raises(Conflict, match="switch i1 does not exist"):
             await call
@@ -315,7 +315,7 @@ async def test_a_line_about_several_pools_is_found_under_each_of_them(handles: H
     assert await handles.command.history(pool="linux, mac") == ()
 
 
-async def test_an_operator_s_request_is_seen_and_answered(handles: Handles) -> None:
+async def test_operator_request_is_seen_and_answered(handles: Handles) -> None:
     asked = request()
     await handles.command.submit(asked)
     assert await handles.daemon.open_requests() == (asked,)
@@ -328,7 +328,7 @@ async def test_an_operator_s_request_is_seen_and_answered(handles: Handles) -> N
     assert await handles.command.request("r1") == done
 
 
-async def test_what_a_newer_command_line_asks_for_hides_no_other_request(handles: Handles) -> None:
+async def test_request_from_a_newer_cli_hides_no_other_request(handles: Handles) -> None:
     newer = replace(request("r1"), verb="rehearse")  # type: ignore[arg-type]
     await handles.command.submit(newer)
     await handles.command.submit(request("r2", at=2.0))
@@ -344,7 +344,7 @@ async def test_requests_are_answered_in_the_order_they_came(handles: Handles) ->
     assert [each.id for each in await handles.daemon.open_requests()] == ["r3", "r1", "r2"]
 
 
-async def test_a_request_is_submitted_once_and_answered_for_good(handles: Handles) -> None:
+async def test_request_is_submitted_once_and_its_answer_is_final(handles: Handles) -> None:
     done = replace(request(), state=RequestState.REFUSED, answer="paused")
     await handles.command.submit(request())
     with pytest.raises(Conflict, match="request r1 already exists"):
@@ -370,7 +370,7 @@ async def test_answered_requests_are_forgotten_after_thirty_days(handles: Handle
     assert [each.id for each in await handles.daemon.open_requests()] == ["open", "later", "last"]
 
 
-async def test_a_pause_replaces_the_one_of_its_pool(handles: Handles) -> None:
+async def test_new_pause_replaces_the_previous_one_of_its_pool(handles: Handles) -> None:
     everything, linux = Pause("", "ann", "freeze", 1.0, 9.0), Pause("linux", "bob", "upgrade", 1.0, 5.0)
     for pause in (linux, everything, replace(linux, until=7.0)):
         await handles.command.save_pause(pause)
@@ -380,7 +380,7 @@ async def test_a_pause_replaces_the_one_of_its_pool(handles: Handles) -> None:
     assert await handles.daemon.pauses() == (everything,)
 
 
-async def test_a_proposal_replaces_itself(handles: Handles) -> None:
+async def test_proposal_with_the_same_id_is_replaced(handles: Handles) -> None:
     for waiting in (proposal("p2"), proposal("p1"), replace(proposal("p2"), denied_by="ann")):
         await handles.daemon.save_proposal(waiting)
     assert await handles.command.proposals() == (proposal("p1"), replace(proposal("p2"), denied_by="ann"))
@@ -406,7 +406,7 @@ async def test_the_newest_document_is_published(handles: Handles) -> None:
     assert await handles.command.published() == (2.5, b"\x00\xff")
 
 
-async def test_only_so_much_history_is_kept() -> None:
+async def test_history_is_bounded() -> None:
     store = SqliteStore.in_memory(FakeClock())
     for at in range(KEPT + 5):
         await store.record(HistoryEntry(float(at), "linux", "note", "words"))
@@ -415,7 +415,7 @@ async def test_only_so_much_history_is_kept() -> None:
     assert [kept[0].at, kept[-1].at, len(kept)] == [KEPT + 4, 5.0, KEPT]
 
 
-async def test_only_so_many_ended_switches_are_kept_and_every_running_one() -> None:
+async def test_ended_switches_are_bounded_and_running_ones_are_all_kept() -> None:
     store = SqliteStore.in_memory(FakeClock())
     await store.begin(intent("a-running", ("mac",), created_at=0.0), [state("mac")])
     for epoch in range(1, 1010):
@@ -451,7 +451,7 @@ FULL = Contents(
 )
 
 
-async def test_it_takes_everything_of_another_store_while_it_is_empty(handles: Handles) -> None:
+async def test_only_an_empty_store_can_be_filled_from_another(handles: Handles) -> None:
     await handles.daemon.fill(FULL)
     assert await handles.command.contents() == FULL
     with pytest.raises(Conflict, match="is not empty; nothing was copied"):

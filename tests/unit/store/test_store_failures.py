@@ -67,7 +67,7 @@ def _killed_at_every_point(folder: Path, what: str) -> list[str]:
 
 
 @pytest.mark.anyio
-async def test_a_switch_whose_beginning_was_killed_began_or_did_not(tmp_path: Path) -> None:
+async def test_beginning_a_switch_is_atomic_despite_a_crash(tmp_path: Path) -> None:
     began = []
     for path in _killed_at_every_point(tmp_path, "begin"):
         left = SqliteStore.open(path, FakeClock())
@@ -82,7 +82,7 @@ async def test_a_switch_whose_beginning_was_killed_began_or_did_not(tmp_path: Pa
 
 
 @pytest.mark.anyio
-async def test_a_switch_whose_end_was_killed_ended_or_did_not(tmp_path: Path) -> None:
+async def test_ending_a_switch_is_atomic_despite_a_crash(tmp_path: Path) -> None:
     over = []
     for path in _killed_at_every_point(tmp_path, "finish"):
         left = SqliteStore.open(path, FakeClock())
@@ -102,7 +102,7 @@ async def test_a_switch_whose_end_was_killed_ended_or_did_not(tmp_path: Path) ->
 
 
 @pytest.mark.anyio
-async def test_a_write_that_was_torn_on_the_disk_is_as_if_it_never_was(tmp_path: Path, store: SqliteStore) -> None:
+async def test_torn_write_is_discarded(tmp_path: Path, store: SqliteStore) -> None:
     await store.save_pool(state(epoch=0), expected_epoch=None)
     await _execute(store, "PRAGMA wal_checkpoint(TRUNCATE)")
     await store.begin(intent(), [MOVING])
@@ -192,7 +192,7 @@ def test_sqlite_error_maps_to_transient_or_permanent(code: int | None, kind: typ
     assert str(converted).startswith(f"store state.db: {words}")
 
 
-def test_a_store_that_must_exist_is_not_made(tmp_path: Path) -> None:
+def test_store_that_must_exist_is_not_created(tmp_path: Path) -> None:
     with pytest.raises(Permanent, match=r"no store found at .*has the daemon ever run"):
         SqliteStore.open(str(tmp_path / "state.db"), FakeClock(), must_exist=True)
     assert not list(tmp_path.iterdir())
@@ -284,7 +284,7 @@ async def test_file_of_the_first_schema_is_copied_first_and_the_copy_is_complete
     await SqliteStore.open(str(path), FakeClock()).close()
 
 
-def test_a_command_leaves_an_older_file_to_its_daemon(tmp_path: Path) -> None:
+def test_command_does_not_migrate_an_older_file(tmp_path: Path) -> None:
     path = tmp_path / "state.db"
     with sqlite3.connect(path) as connection:
         connection.executescript(FIRST_SCHEMA.read_text("utf-8"))
@@ -304,7 +304,7 @@ async def test_a_new_file_needs_no_copy(tmp_path: Path) -> None:
 
 
 @pytest.mark.anyio
-async def test_an_older_file_is_brought_forward(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_older_file_is_migrated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = str(tmp_path / "state.db")
     older = SqliteStore.open(path, FakeClock())
     await older.submit(request())
@@ -319,7 +319,7 @@ async def test_an_older_file_is_brought_forward(tmp_path: Path, monkeypatch: pyt
 
 
 @pytest.mark.anyio
-async def test_a_step_forward_that_fails_changes_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_migration_changes_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = str(tmp_path / "state.db")
     await SqliteStore.open(path, FakeClock()).close()
     with monkeypatch.context() as patch:

@@ -45,7 +45,7 @@ def _answer(process: subprocess.Popen[str]) -> str:
 
 @contextmanager
 def _program() -> Iterator[None]:
-    """Some program that this process started, for as long as the block lasts."""
+    """Run a child program of this process for the duration of the block."""
     command = [sys.executable, "-c", "print('up', flush=True); input()"]
     with subprocess.Popen(
         command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, close_fds=False
@@ -64,7 +64,7 @@ def path(tmp_path: Path) -> str:
     return str(tmp_path / "state" / "state.db")
 
 
-async def test_it_is_held_until_it_is_let_go(path: str) -> None:
+async def test_lock_is_held_until_released(path: str) -> None:
     lease = FileLease(path)
     assert lease.remaining() < 0
     assert lease.holder() is None
@@ -78,7 +78,7 @@ async def test_it_is_held_until_it_is_let_go(path: str) -> None:
     assert lease.holder() is None
 
 
-async def test_a_second_one_waits_its_turn_and_can_name_the_holder(path: str) -> None:
+async def test_second_process_waits_and_can_name_the_holder(path: str) -> None:
     first, second = FileLease(path), FileLease(path)
     assert await first.acquire()
     assert not await second.acquire()
@@ -91,7 +91,7 @@ async def test_a_second_one_waits_its_turn_and_can_name_the_holder(path: str) ->
     await second.release()
 
 
-async def test_another_process_holds_it_until_it_is_killed(path: str) -> None:
+async def test_another_process_holds_the_lock_until_it_is_killed(path: str) -> None:
     lease = FileLease(path)
     with _contender(path) as other:
         _go(other)
@@ -117,7 +117,7 @@ async def test_of_several_processes_one_wins(path: str) -> None:
             _go(contender)
 
 
-async def test_a_lock_file_that_was_taken_away_is_no_lock(path: str) -> None:
+async def test_deleted_lock_file_loses_the_lock(path: str) -> None:
     lease = FileLease(path)
     assert await lease.acquire()
     _take_away(lease)
@@ -139,7 +139,7 @@ async def test_a_replaced_and_locked_lock_file_belongs_to_another_process(path: 
     await new.release()
 
 
-async def test_a_started_program_does_not_inherit_it(path: str) -> None:
+async def test_child_process_does_not_inherit_the_lock(path: str) -> None:
     lease = FileLease(path)
     assert await lease.acquire()
     with _program():
@@ -148,7 +148,7 @@ async def test_a_started_program_does_not_inherit_it(path: str) -> None:
     await lease.release()
 
 
-async def test_a_lock_that_can_t_be_made_is_an_error_and_not_a_no(tmp_path: Path) -> None:
+async def test_lock_that_cannot_be_created_raises_instead_of_returning_false(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     lease = FileLease(str(tmp_path / "file" / "state.db"))
     with pytest.raises(Transient, match=r"lock .*state\.db\.lock: "):

@@ -19,7 +19,7 @@ def held(path: Path) -> bool:
         return False
 
 
-def test_many_share_it_and_a_quiet_one_has_one_other_beside_it(tmp_path: Path) -> None:
+def test_many_tests_share_the_machine_but_only_one_runs_next_to_a_quiet_test(tmp_path: Path) -> None:
     came: list[str] = []
     ends = {name: Event() for name in ("quiet", "beside it", "after that")}
 
@@ -68,7 +68,7 @@ def test_it(number):
 
 
 def test_tests_of_one_group_share_a_worker(tmp_path: Path) -> None:
-    """One of xdist and pytest may leave the other behind without a word, and everything heavy then runs twice."""
+    """A version mismatch of xdist and pytest may silently break grouping, and everything heavy then runs twice."""
     (tmp_path / "test_grouped.py").write_text(GROUPED, "utf-8")
     command = [sys.executable, "-m", "pytest", "-n", "2", "--dist", "loadgroup", "--rootdir", str(tmp_path)]
     subprocess.run([*command, str(tmp_path)], cwd=tmp_path, check=True, capture_output=True)

@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 
-def test_a_thread_that_hangs_does_not_keep_the_process_from_its_end() -> None:
+def test_hanging_thread_does_not_block_process_exit() -> None:
     code = (
         "import asyncio, threading\n"
         "from monitor.system.concurrency import run_in_thread\n"

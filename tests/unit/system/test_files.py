@@ -26,7 +26,7 @@ PEM = pair.make()[0].decode()
     ],
     ids=["as it is", "byte order mark", "UTF-16", "indented", "DER"],
 )
-def test_certificates(tmp_path: Path, content: bytes) -> None:
+def test_certificates_are_read_however_they_were_saved(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "ca"
     path.write_bytes(content)
     assert len(ssl.create_default_context(cadata=read_certificates(path)).get_ca_certs()) == 1
@@ -44,7 +44,7 @@ def test_certificates(tmp_path: Path, content: bytes) -> None:
         b"export GITHUB_TOKEN='ghp_1'\n",
     ],
 )
-def test_a_token_file(tmp_path: Path, content: bytes) -> None:
+def test_token_file_is_read_however_it_was_saved(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "token"
     path.write_bytes(content)
     assert TokenFile(str(path))._file.value() == "ghp_1"
@@ -58,7 +58,9 @@ def test_a_file_that_is_too_long_is_refused(tmp_path: Path, monkeypatch: pytest.
         read_text(path)
 
 
-def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_file_on_an_unresponsive_disk_fails_without_affecting_others(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A named pipe that no program writes to hangs its readers as a dead network drive does."""
     monkeypatch.setattr(files, "READ_TIMEOUT", 0.01)
     dead, healthy = tmp_path / "dead", tmp_path / "well"
@@ -72,7 +74,7 @@ def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypat
     assert TokenFile(str(healthy))._file.value() == "ghp_1"
 
 
-def test_a_token_outlives_its_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_is_kept_when_its_disk_hangs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("monitor.observe.github.auth.RELOAD_EVERY", 0.0)
     path = tmp_path / "token"
     path.write_text("ghp_1")

@@ -76,7 +76,7 @@ async def test_an_answer_leaves_nothing_to_the_garbage_collector() -> None:
     assert left == []
 
 
-async def test_paths_go_below_the_base_url() -> None:
+async def test_paths_are_appended_to_the_base_url() -> None:
     answer = await client().request("GET", "/orgs/acme", params={"page": 2, "q": "a b"}, headers={"x-one": "1"})
     echoed = json.loads(answer.body)
     assert echoed["url"] == "http://ghes.test/api/v3/orgs/acme?page=2&q=a+b"
@@ -86,7 +86,7 @@ async def test_paths_go_below_the_base_url() -> None:
     assert answer.headers["content-type"] == "application/json"
 
 
-async def test_whole_urls_of_the_origin_are_taken_as_they_are() -> None:
+async def test_absolute_urls_of_the_same_origin_are_used_unchanged() -> None:
     answer = await client().request("GET", "http://ghes.test:80/api/v3/x?page=2&per_page=100")
     assert json.loads(answer.body)["url"].endswith("/api/v3/x?page=2&per_page=100")
 
@@ -99,7 +99,7 @@ async def test_a_body_is_sent_as_json() -> None:
 @pytest.mark.parametrize(
     "url", ["http://evil.test/x", "https://ghes.test/x", "http://ghes.test:8080/x", "ftp://ghes.test/x", "http://[x"]
 )
-async def test_another_origin_is_never_asked(url: str) -> None:
+async def test_another_origin_is_never_requested(url: str) -> None:
     with pytest.raises(Permanent):
         await client().request("GET", url, headers={"authorization": f"Bearer {SECRET}"})
 
@@ -133,28 +133,28 @@ async def test_a_redirected_write_is_repeated_as_it_is(status: int) -> None:
         ("PUT", "http://ghes.test:8080/api/v3/new", 308),
     ],
 )
-async def test_any_other_redirect_is_an_answer(method: str, to: str, status: int) -> None:
+async def test_any_other_redirect_is_returned_as_a_response(method: str, to: str, status: int) -> None:
     answer = await client(redirect(to, status)).request(method, "/old")
     assert (answer.status, answer.headers["location"]) == (status, to)
 
 
-async def test_redirects_in_a_circle_end() -> None:
+async def test_redirect_loop_is_aborted() -> None:
     assert (await client(redirect("/api/v3/old")).request("GET", "/old")).status == 301
 
 
 @pytest.mark.parametrize("error", [ConnectionRefusedError(), TimeoutError(), OSError("down")])
-async def test_an_application_that_refuses_is_a_host_that_does(error: Exception) -> None:
+async def test_in_process_app_that_refuses_is_unreachable(error: Exception) -> None:
     with pytest.raises(Unreachable):
         await HttpClient("http://x.test", timeout=5, app=raising(error)).request("GET", "/")
 
 
-async def test_an_application_that_hangs_up_is_a_connection_that_breaks() -> None:
+async def test_in_process_app_that_disconnects_is_a_broken_connection() -> None:
     with pytest.raises(Transient, match="lost before the response was complete") as caught:
         await HttpClient("http://x.test", timeout=5, app=raising(ConnectionResetError())).request("GET", "/")
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_what_the_caller_was_handling_is_no_cause_of_a_failure() -> None:
+async def test_callers_active_exception_is_not_taken_as_the_cause_of_a_failure() -> None:
     http = HttpClient("http://x.test", timeout=5, app=raising(ConnectionRefusedError()))
     try:
         raise socket.gaierror("of another host")
@@ -163,13 +163,13 @@ async def test_what_the_caller_was_handling_is_no_cause_of_a_failure() -> None:
             await http.request("GET", "/")
 
 
-async def test_an_application_without_a_name_is_our_own_trouble() -> None:
+async def test_dns_error_of_an_in_process_app_is_a_local_problem() -> None:
     with pytest.raises(Transient) as caught:
         await HttpClient("http://x.test", timeout=5, app=raising(socket.gaierror())).request("GET", "/")
     assert (type(caught.value), caught.value.cause) == (Transient, UnknownCause.LOCAL)
 
 
-async def test_an_answer_that_does_not_come_is_given_up() -> None:
+async def test_missing_response_times_out() -> None:
     async def hang(_: Request) -> Response:
         await asyncio.Event().wait()
         raise AssertionError
@@ -178,7 +178,7 @@ async def test_an_answer_that_does_not_come_is_given_up() -> None:
         await client(Route("/api/v3/hang", hang)).request("GET", "/hang", timeout=0.02)
 
 
-async def test_an_answer_that_is_too_large_is_not_taken() -> None:
+async def test_oversized_response_is_rejected() -> None:
     async def large(_: Request) -> Response:
         packed = gzip.compress(bytes(100_000))
         assert len(packed) < 1000
@@ -190,7 +190,7 @@ async def test_an_answer_that_is_too_large_is_not_taken() -> None:
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_an_answer_that_is_wrongly_packed_is_unreadable() -> None:
+async def test_badly_compressed_response_is_unreadable() -> None:
     async def odd(_: Request) -> Response:
         return Response(b"not gzip", headers={"content-encoding": "gzip"})
 
@@ -208,7 +208,7 @@ async def test_a_closed_client_sends_no_request() -> None:
 
 
 @pytest.mark.parametrize("base", ["", "ghes.test", "ftp://x", "https://", "http://x:port"])
-def test_a_base_that_is_no_url_is_refused(base: str) -> None:
+def test_invalid_base_url_is_refused(base: str) -> None:
     with pytest.raises(Permanent):
         HttpClient(base, timeout=5)
 
@@ -253,7 +253,7 @@ def writes(raw: bytes) -> Handler:
 
 @pytest.fixture(autouse=True)
 def no_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The tester's own proxies are none of the tests' business."""
+    """Keep the developer's own proxy settings out of the tests."""
     for name in ("http_proxy", "https_proxy", "all_proxy", "no_proxy"):
         monkeypatch.delenv(name, raising=False)
         monkeypatch.delenv(name.upper(), raising=False)
@@ -265,7 +265,7 @@ async def failure(http: HttpClient, **headers: str) -> MonitorError:
     return caught.value
 
 
-async def test_an_answer_over_a_socket() -> None:
+async def test_response_is_read_over_a_socket() -> None:
     async with serving(writes(b"HTTP/1.1 200 OK\r\nX-A: 1\r\nx-a: 2\r\nContent-Length: 2\r\n\r\nhi")) as port:  # noqa: SIM117
         async with asking(f"http://127.0.0.1:{port}") as http:
             answer = await http.request("GET", "/")
@@ -285,7 +285,7 @@ async def test_a_silent_server_is_unreachable() -> None:
         assert type(await failure(http)) is Unreachable
 
 
-async def test_a_server_that_drips_for_ever_is_unreachable() -> None:
+async def test_server_that_trickles_bytes_forever_is_unreachable() -> None:
     async def drip(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\n")
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n")
@@ -327,7 +327,7 @@ async def test_only_a_read_is_sent_again_after_its_connection_broke(method: str,
     assert len(seen) == sent
 
 
-async def test_a_name_that_cannot_be_resolved_is_our_own_trouble(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unresolvable_name_is_a_local_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     async def fails(*_: object, **__: object) -> None:
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
 
@@ -339,7 +339,7 @@ async def test_a_name_that_cannot_be_resolved_is_our_own_trouble(monkeypatch: py
     assert "DNS lookup failed" in str(error)
 
 
-async def test_a_proxy_that_is_down_is_our_own_trouble(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_proxy_that_is_down_is_a_local_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTP_PROXY", f"http://user:{SECRET}@127.0.0.1:{held_port()}")
     async with asking("http://github.test") as http:
         error = await failure(http)
@@ -348,7 +348,7 @@ async def test_a_proxy_that_is_down_is_our_own_trouble(monkeypatch: pytest.Monke
     assert SECRET not in str(error) + repr(http)
 
 
-async def test_the_environments_proxy_is_used_and_passed_by(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_environment_proxy_is_used_except_for_loopback(monkeypatch: pytest.MonkeyPatch) -> None:
     ok = writes(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nproxy")
     async with serving(ok) as port:
         monkeypatch.setenv("HTTP_PROXY", f"http://127.0.0.1:{port}")
@@ -398,13 +398,13 @@ def authority(folder: Path) -> tuple[ssl.SSLContext, str]:
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
 
 
-async def test_an_authority_of_ones_own_is_trusted(tmp_path: Path) -> None:
+async def test_custom_ca_is_trusted(tmp_path: Path) -> None:
     tls, ca_file = authority(tmp_path)
     async with serving(writes(OK), tls) as port, asking(f"https://127.0.0.1:{port}", ca_file=ca_file) as http:
         assert (await http.request("GET", "/")).body == b"hi"
 
 
-async def test_an_unknown_authority_is_our_own_trouble(tmp_path: Path) -> None:
+async def test_unknown_ca_is_a_local_problem(tmp_path: Path) -> None:
     tls, _ = authority(tmp_path)
     async with serving(writes(OK), tls) as port, asking(f"https://127.0.0.1:{port}") as http:
         error = await failure(http)
@@ -414,7 +414,7 @@ async def test_an_unknown_authority_is_our_own_trouble(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("content", [None, b"", b"no certificate"])
-def test_an_authority_that_cannot_be_loaded_is_refused(tmp_path: Path, content: bytes | None) -> None:
+def test_ca_that_cannot_be_loaded_is_refused(tmp_path: Path, content: bytes | None) -> None:
     path = tmp_path / "ca.pem"
     if content is not None:
         path.write_bytes(content)

@@ -19,5 +19,5 @@ def test_kill_switch_that_cannot_be_checked_counts_as_set(tmp_path: Path) -> Non
     assert "can't check whether" in KillSwitch(str(tmp_path / "STOP"))()
 
 
-def test_no_name_is_no_switch(tmp_path: Path) -> None:
+def test_kill_switch_without_a_path_or_a_file_is_off(tmp_path: Path) -> None:
     assert KillSwitch()() == KillSwitch(str(tmp_path / "nowhere" / "STOP"))() == ""

@@ -22,7 +22,7 @@ def lines(width: int, *cells: str) -> list[str]:
 
 
 @pytest.mark.parametrize("width", [80, 100, 200])
-def test_it_fits_the_terminal_and_breaks_no_name(width: int) -> None:
+def test_listing_fits_the_terminal_and_breaks_no_name(width: int) -> None:
     sent = lines(width, WHEN, "member linux@eu-west failed", "", SWITCH, DETAILS)
     assert max(map(len, sent)) <= width
     [row] = [line for line in sent if WHEN in line]
@@ -31,7 +31,7 @@ def test_it_fits_the_terminal_and_breaks_no_name(width: int) -> None:
     assert set(DETAILS.split()) <= {word for line in sent for word in line.split()}
 
 
-def test_without_room_beside_them_the_sentence_is_below_the_cells() -> None:
+def test_sentence_goes_below_the_cells_on_a_narrow_terminal() -> None:
     head, _, row, *beneath = lines(80, WHEN, "failover done", "", SWITCH, DETAILS)
     assert head.split() == ["When", "What", "By", "Switch"]
     assert row == f"{WHEN}  failover done  {SWITCH}"

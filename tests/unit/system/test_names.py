@@ -14,7 +14,7 @@ from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 MANY = 64
-"""More than asyncio's own threads, on any machine of a test."""
+"""More than asyncio's default threads on any test machine."""
 
 
 class NameServers:
@@ -41,7 +41,7 @@ class NameServers:
         return self._real("127.0.0.1", port, *more)  # type: ignore[call-overload]
 
     async def were_asked(self, number: int) -> None:
-        """Wait until lookups of so many names hang."""
+        """Wait until lookups of the given number of names hang."""
         self._expected = number
         self._enough.clear()
         if len(set(self.asked)) < number:
@@ -57,7 +57,7 @@ def servers(monkeypatch: pytest.MonkeyPatch) -> Iterator[NameServers]:
     found.alive.set()
 
 
-async def test_lookups_that_hang_leave_the_threads_to_the_cycle(servers: NameServers) -> None:
+async def test_hanging_lookups_do_not_use_up_the_threads_of_the_cycle(servers: NameServers) -> None:
     servers.alive.clear()
     clients = [HttpClient(f"http://github-{number}.test:1", timeout=60.0) for number in range(MANY)]
     channels = [Channel(Endpoint(f"http://cluster-{number}.test:1"), 0.0) for number in range(MANY)]
@@ -100,7 +100,7 @@ async def test_the_previous_answer_is_used_while_name_servers_are_dead(
     assert await network.resolve("one.test", 443) == before
 
 
-async def test_a_name_that_is_gone_is_gone(servers: NameServers) -> None:
+async def test_deleted_name_is_not_served_from_the_cache(servers: NameServers) -> None:
     await network.resolve("gone.test", 443)
     servers.fails_with = socket.EAI_NONAME
     with pytest.raises(socket.gaierror):

@@ -12,14 +12,14 @@ PROXY = "http://proxy.example:3128"
         ("https://10.20.0.1:6443", False),
         ("https://eu.clusters.example:6443", False),
         ("https://192.0.2.7:6443", True),
-        # Go's rule, and so that of kubectl and ARC: what listens on this machine is never asked through a proxy.
+        # Go's rule, and so that of kubectl and ARC: requests to this machine never use a proxy.
         ("https://127.0.0.1:9630", False),
         ("https://127.8.9.1", False),
         ("https://localhost:9630", False),
         ("https://[::1]:9630", False),
     ],
 )
-def test_the_environments_proxy_is_for_other_machines_that_are_not_excepted(
+def test_environment_proxy_is_used_only_for_remote_hosts_outside_no_proxy(
     monkeypatch: pytest.MonkeyPatch, url: str, *, through: bool
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", PROXY)

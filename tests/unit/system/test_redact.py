@@ -30,7 +30,7 @@ SECRETS = {
 
 
 @pytest.mark.parametrize(("text", "secret"), SECRETS.values(), ids=SECRETS)
-def test_secrets_are_taken_out(text: str, secret: str) -> None:
+def test_secrets_are_redacted(text: str, secret: str) -> None:
     assert secret not in clean(text)
     assert "[redacted]" in clean(text)
 
@@ -44,11 +44,11 @@ def test_secrets_are_taken_out(text: str, secret: str) -> None:
         "dial tcp 140.82.112.5:443: connect: connection refused",
     ],
 )
-def test_what_people_need_stays(text: str) -> None:
+def test_useful_text_is_not_redacted(text: str) -> None:
     assert clean(text) == text
 
 
-def test_control_characters_and_escapes_go() -> None:
+def test_control_characters_and_escapes_are_removed() -> None:
     assert clean("a\x1b[1;31mred\x1b[0m\tb\r\nc\x07\u202ed\x1b]0;title\x07e") == "ared b cde"
 
 

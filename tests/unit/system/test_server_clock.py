@@ -12,7 +12,7 @@ from monitor.system.http import HttpResponse
 
 
 def learn(time: ServerTime, clock: FakeClock, skew: float, took: float = 0.1) -> None:
-    """Take in an answer that GitHub made half-way between request and arrival."""
+    """Feed in a response that GitHub generated halfway between request and arrival."""
     sent_at = clock.at
     date = formatdate(int(sent_at + took / 2 - skew), usegmt=True)
     clock.at += took
@@ -32,7 +32,7 @@ def test_few_responses_give_the_skew_to_a_fraction_of_a_second(skew: float) -> N
     assert time.now() == pytest.approx(clock.at - skew, abs=0.1)
 
 
-def test_a_clock_that_was_set_is_believed_at_once() -> None:
+def test_clock_change_is_applied_at_once() -> None:
     clock = FakeClock(START)
     time = ServerTime(clock)
     learn(time, clock, 0.0)
@@ -64,8 +64,10 @@ def test_setting_our_clock_changes_the_skew_at_once() -> None:
         ((29.0,), 0.0),
         ((3600.4,), 3600.0),
         ((None, -7200.2), -7200.0),
-        ((3600.0, 0.3), 0.0),  # one of the servers is wrong, not we
+        ((3600.0, 0.3), 0.0),  # one of the servers is wrong, not our clock
     ],
 )
-def test_our_clock_is_wrong_where_no_server_agrees(skews: tuple[float | None, ...], error: float | None) -> None:
+def test_our_clock_counts_as_wrong_only_if_no_server_agrees_with_it(
+    skews: tuple[float | None, ...], error: float | None
+) -> None:
     assert clock_error(skews) == error

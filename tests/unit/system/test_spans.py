@@ -72,7 +72,7 @@ def _name(by_id: dict[int, ReadableSpan], one: ReadableSpan) -> str:
 
 
 class _Collector(BaseHTTPRequestHandler):
-    """Takes OTLP over HTTP, as a collector does."""
+    """Accepts OTLP over HTTP, as a collector does."""
 
     taken: ClassVar[list[tuple[str, ExportTraceServiceRequest]]]
 
@@ -176,7 +176,7 @@ def test_nothing_is_imported_unless_it_is_configured() -> None:
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
-def test_without_the_extra_it_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_otel_extra_gives_a_one_line_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "opentelemetry.sdk.resources", None)
     with pytest.raises(Permanent, match=r"tracing.endpoint is set .*; run 'pip install \.\[otel\]' in a checkout"):
         OpenTelemetry(TracingSettings("http://127.0.0.1:1"))

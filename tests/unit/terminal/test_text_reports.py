@@ -27,7 +27,7 @@ def printed(thing: RenderableType) -> str:
 
 
 def cells(line: str) -> list[str]:
-    """The cells of a row: they stand two spaces apart, or more."""
+    """Return the cells of a row, which are separated by two or more spaces."""
     return re.split(r" {2,}", line.strip())
 
 
@@ -39,7 +39,7 @@ def test_the_table_shows_wanted_beside_actual_and_marks_what_differs() -> None:
     assert "closing east-1" in text
 
 
-def test_findings_beside_the_one_that_is_decided_on_are_shown() -> None:
+def test_findings_other_than_the_deciding_one_are_shown() -> None:
     status = samples.conflict()
     decision = replace(status.decisions["linux-x64"], code="BothOpen", sentence="Both are open.")
     text = printed(status_table(document(replace(status, decisions={"linux-x64": decision}))))
@@ -123,7 +123,7 @@ def test_report_shows_outcome_and_unfinished_steps(outcome: Outcome) -> None:
     assert ": not done" in text
 
 
-def test_foreign_text_stays_text_in_markdown() -> None:
+def test_untrusted_text_is_escaped_in_markdown() -> None:
     text = incident(replace(samples.running(samples.NOW), reason="<script> | [x](y)\n# head", by="`a`|b"))
     assert "<script>" not in text.replace(r"\<script\>", "")
     assert "\n# head" not in text

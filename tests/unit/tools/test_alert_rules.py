@@ -93,7 +93,7 @@ def test_every_alert_is_tested_inactive_firing_and_resolved() -> None:
 
 @pytest.mark.parametrize("name", RECORDED)
 def test_recording_rules_follow_the_naming_convention_and_are_reused(name: str) -> None:
-    """``level:metric:operation``, where the level is the labels that are left, and more than one asks for it."""
+    """``level:metric:operation``, where the level is the remaining labels; each rule is used more than once."""
     assert re.fullmatch(r"[a-z_]+:arc_monitor_[a-z_]+:[a-z]+", name)
     assert name.split(":")[1] in known_series()
     asking = [rule["expr"] for rule in RULES_OF_FILE]
@@ -183,7 +183,7 @@ def test_rules_and_notifier_agree_which_alerts_end_last() -> None:
     assert Policy().clear_after == 300.0
 
 
-def test_rules_and_notifier_agree_how_long_a_fault_must_last() -> None:
+def test_rules_and_notifier_agree_how_long_a_problem_must_last() -> None:
     names = {*OF_FINDINGS, OTHER, SWITCH_BLOCKED}
     assert {name: ALERTS[name]["for"] for name in names} == {
         name: f"{LASTS.get(name, 1.0) * Policy().confirm_after / 60:.0f}m" for name in names

@@ -63,7 +63,7 @@ def test_no_query_makes_up_a_value_for_a_daemon_that_is_gone() -> None:
     assert [name for name, panel in PANELS.items() if "vector(" in str(panel["targets"])] == []
 
 
-def test_provisioning_reads_them_all() -> None:
+def test_provisioning_loads_all_dashboards() -> None:
     """The provider file looks where the deployment's folder is mounted, and takes every file there."""
     provider = yaml.safe_load((ROOT / "dashboards" / "provisioning" / "arc-monitor.yaml").read_text())
     (only,) = provider["providers"]

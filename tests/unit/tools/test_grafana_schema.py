@@ -1,4 +1,4 @@
-"""Dashboards as Grafana's own types have them: whatever Grafana does not know would be lost on the way through them."""
+"""Dashboards round-trip through Grafana's own types, which drop any field that Grafana does not know."""
 
 import json
 from collections.abc import Iterator
@@ -18,7 +18,7 @@ OF_IMPORT = {".__inputs", ".__requires"}
 
 
 def lost(ours: Any, theirs: Any, where: str = "") -> Iterator[str]:
-    """Every key and value that did not come through."""
+    """Return every key and value that did not survive the round trip."""
     if isinstance(ours, dict) and isinstance(theirs, dict):
         for key, value in ours.items():
             if key in theirs:

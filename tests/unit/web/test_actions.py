@@ -1,4 +1,4 @@
-"""Actions that an operator confirms on the page: who can, what is shown before, and everything that must not act."""
+"""Actions that an operator confirms on the page: who may act, what is shown first, and what must never trigger one."""
 
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
@@ -64,7 +64,7 @@ async def test_the_plan_is_what_a_dry_run_of_the_command_prints(desk: Desk) -> N
     assert " ".join(printed.answer.split()) in await phone.press(by="Ann")
 
 
-async def test_looking_at_a_link_changes_nothing_and_does_not_use_it_up(desk: Desk) -> None:
+async def test_viewing_a_link_changes_nothing_and_does_not_use_it_up(desk: Desk) -> None:
     link = await desk.link()
     scanner = Phone(desk.app, {"User-Agent": "Slackbot-LinkExpanding 1.0"})
     for _ in range(5):
@@ -142,7 +142,7 @@ async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(d
 
 async def test_missing_leader_is_reported(desk: Desk) -> None:
     async def no_leader() -> None:
-        """No leader takes its turn."""
+        """Simulate that no leader runs a cycle."""
 
     phone = Phone(desk.app)
     await phone.open(await desk.link())
@@ -240,7 +240,7 @@ async def test_link_does_not_bypass_the_host_check(desk: Desk) -> None:
         assert phone.answer.status_code == status, host
 
 
-async def test_a_link_outlives_a_rotation_for_as_long_as_its_token_is_there(desk: Desk) -> None:
+async def test_link_survives_a_rotation_while_its_token_is_still_listed(desk: Desk) -> None:
     link, phone = await desk.link(), Phone(desk.app)
     desk.good = (OTHER.encode(), TOKEN.encode())
     assert "Your name" in await phone.open(link)
@@ -275,7 +275,7 @@ async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) ->
     assert "Fix west-1 first: kubectl --context west-1 get pods" in await phone.open("/act")
 
 
-async def test_the_status_page_leads_there_without_scripts_too(desk: Desk) -> None:
+async def test_status_page_links_to_actions_without_scripts(desk: Desk) -> None:
     publish(desk.publisher, samples.half_dead())
     desk.stage.clock.advance(samples.NOW - desk.stage.clock.now())
     off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
@@ -352,7 +352,7 @@ async def test_plan_shows_its_effect_and_folds_the_requests(desk: Desk) -> None:
     assert phone.answer.text.count("<button") == 1
 
 
-async def test_a_name_is_text(desk: Desk) -> None:
+async def test_operator_name_is_escaped_and_truncated(desk: Desk) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     name = '<script>alert("1")</script>\n\x1b[31m' + "x" * LONGEST_NAME
@@ -379,7 +379,7 @@ async def test_no_log_line_has_a_link(desk: Desk) -> None:
     assert TOKEN not in str(logged)
 
 
-async def test_few_operators_wait_at_the_same_time(desk: Desk) -> None:
+async def test_number_of_waiting_operators_is_limited(desk: Desk) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     desk.actions._waiting = MOST_WAITING

@@ -1,4 +1,4 @@
-"""Who may read: tokens in every way they may come, and what stays open without one."""
+"""Who may read: every way to pass a token, and which paths stay open without one."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -124,7 +124,7 @@ async def test_a_logged_path_contains_no_terminal_control_characters(file: Path)
 
 
 @pytest.mark.anyio
-async def test_a_refusal_is_logged_once_a_minute_and_without_what_was_tried(file: Path) -> None:
+async def test_refusal_is_logged_once_a_minute_without_the_attempted_token(file: Path) -> None:
     async with guarded(file) as http:
         with capture_logs() as logged:
             for _ in range(5):

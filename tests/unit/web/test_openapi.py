@@ -1,4 +1,4 @@
-"""The description of the API: it is a valid one, and every answer of the running application is as it says."""
+"""The API description is valid, and every response of the running application matches it."""
 
 import json
 from dataclasses import replace
@@ -38,13 +38,13 @@ OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPOR
 
 
 @pytest.mark.anyio
-async def test_it_is_served() -> None:
+async def test_description_is_served() -> None:
     answer = await get(samples.all_healthy(), "/api/v1/openapi.json")
     assert (answer.status, answer.headers["content-type"]) == (200, "application/json")
     assert json.loads(answer.body) == json.loads(json.dumps(DESCRIPTION))
 
 
-def test_its_schemas_are_valid_and_every_reference_leads_somewhere() -> None:
+def test_schemas_are_valid_and_every_reference_resolves() -> None:
     for schema in DESCRIPTION["components"]["schemas"].values():
         jsonschema_rs.meta.validate(schema)
         assert schema["description"]
@@ -106,7 +106,7 @@ async def test_error_responses_are_described(status: Status | None, path: str, c
 
 
 @pytest.mark.anyio
-async def test_history_of_a_pool_has_the_lines_that_concern_several() -> None:
+async def test_history_of_a_pool_includes_entries_about_several_pools() -> None:
     status = samples.switching()
     entry = status.history[0]
     both = replace(entry, pool="linux-x64, gpu-a100", sentence="both")

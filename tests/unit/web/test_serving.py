@@ -1,4 +1,4 @@
-"""The server behind real sockets on loopback: how much it puts up with, and that it goes on for everybody else."""
+"""The server on real loopback sockets: its limits, and that one bad client doesn't affect the others."""
 
 import asyncio
 import gzip
@@ -57,7 +57,7 @@ class Scene:
         return answer.startswith(b"HTTP/1.1 200") and answer.endswith(b"ok\n")
 
     def unread(self) -> int:
-        """Bytes that wait here for their readers."""
+        """Return the number of buffered bytes that clients have not read."""
         connected = self.server.server_state.connections
         return sum(one.transport.get_write_buffer_size() for one in connected if isinstance(one, Connection))
 
@@ -136,7 +136,7 @@ async def test_slow_bytes_do_not_extend_the_timeout() -> None:
         await scene.quiet()
 
 
-async def test_a_kept_connection_is_used_again() -> None:
+async def test_keep_alive_connection_is_reused() -> None:
     async with serving(SOON) as scene:
         reader, writer = await scene.connect()
         for _ in range(3):
@@ -159,7 +159,7 @@ async def test_oversized_or_malformed_request_is_rejected(sent: bytes) -> None:
     async with serving(PATIENT) as scene:
         try:
             answer = await scene.ask(sent)
-        except ConnectionResetError:  # it was sending still
+        except ConnectionResetError:  # the client was still sending
             answer = b""
         assert answer == b"" or answer.startswith((b"HTTP/1.1 400", b"HTTP/1.1 431"))
         await scene.quiet()
@@ -236,7 +236,7 @@ async def test_stalled_reader_is_dropped() -> None:
 
 @pytest.mark.parametrize("path", ["/api/v1/status", "/metrics"])
 async def test_stalled_reader_buffers_only_part_of_a_response(path: str) -> None:
-    """Some hundred of them would otherwise take as many copies of a large fleet's status."""
+    """Otherwise a few hundred stalled readers would each hold a copy of a large fleet's status."""
     async with serving(PATIENT, buffer=4096) as scene:
         publish(scene.publisher, samples.large(100, 8))
         newest = scene.publisher.newest

@@ -1,4 +1,4 @@
-"""Every socket of a configuration together: the page, metrics apart, webhooks; and a start that can't be."""
+"""All sockets of a configuration together: the page, separate metrics and webhooks; and failures at startup."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -50,7 +50,7 @@ async def served(source: str) -> AsyncIterator[Site]:
         yield site
     finally:
         publisher.close()
-        await asyncio.sleep(0)  # it ends only what has begun
+        await asyncio.sleep(0)  # end() only stops what has started
         site.end()
         await task
 

@@ -1,4 +1,4 @@
-"""The web: what it answers, to whom, and that nothing behind it acts."""
+"""The web app: what it serves, to whom, and that it changes nothing."""
 
 import asyncio
 import gzip
@@ -27,7 +27,7 @@ from monitor.web.publisher import Publisher
 
 
 @pytest.mark.anyio
-async def test_the_status_is_the_document() -> None:
+async def test_status_endpoint_returns_the_document() -> None:
     answer = await get(samples.conflict(), "/api/v1/status")
     assert answer.headers["content-type"] == "application/json"
     assert decode(answer.body) == document(samples.conflict())
@@ -135,7 +135,7 @@ async def test_the_age_of_the_document_is_shown() -> None:
 
 @pytest.mark.anyio
 @pytest.mark.parametrize("path", ["/metrics", "/healthz", "/readyz", "/api/v1/status", "/api/v1/history"])
-async def test_before_the_first_cycle_there_is_nothing(path: str) -> None:
+async def test_requests_before_the_first_cycle_get_503(path: str) -> None:
     assert (await get(None, path)).status == 503
 
 
@@ -290,7 +290,7 @@ INCIDENT = "i-1790000000-0a1b"
         ("/incidents/%3Cscript%3E", 404),
     ],
 )
-async def test_an_incident_has_a_page_in_which_foreign_text_stays_text(path: str, status: int) -> None:
+async def test_incident_page_escapes_untrusted_text(path: str, status: int) -> None:
     store = SqliteStore.in_memory(FakeClock(samples.NOW))
     text = "Runners hang: <script>alert(1)</script>. Try `a <b>` or [x](javascript:alert(1))"
     await store.record(

@@ -1,4 +1,4 @@
-"""GitHub's webhooks come in: what is taken, what is refused, and that a refusal costs nothing."""
+"""Receiving GitHub's webhooks: what is accepted, what is refused, and that a refusal is cheap."""
 
 import asyncio
 import contextlib
@@ -40,7 +40,7 @@ def sign(body: bytes, secret: str = SECRET) -> str:
 
 @dataclass
 class Scene:
-    """A receiver in process, and what its sink took in."""
+    """A receiver in process, and what its sink received."""
 
     secret_file: Path
     clock: FakeClock = field(default_factory=lambda: FakeClock(START))
@@ -83,7 +83,7 @@ class Scene:
 
 
 async def ask(app: Starlette, method: str, path: str, headers: dict[str, str], parts: list[bytes]) -> int:
-    """One request past every client, so that its headers and its pieces are exactly these."""
+    """Send one request without an HTTP client, so that its headers and chunks are exactly these."""
     pieces = [{"type": "http.request", "body": part, "more_body": True} for part in parts]
     pieces.append({"type": "http.request", "body": b"", "more_body": False})
     got: list[MutableMapping[str, Any]] = []
@@ -133,12 +133,12 @@ async def test_duplicate_delivery_is_harmless(scene: Scene) -> None:
         "sha256=é",
     ],
 )
-async def test_what_is_not_signed_with_the_secret_is_refused(scene: Scene, signature: str) -> None:
+async def test_delivery_without_a_valid_signature_is_refused(scene: Scene, signature: str) -> None:
     assert await scene.send(signature=signature) == 401
     assert (scene.waiting, scene.refused) == (0, 1)
 
 
-async def test_an_empty_line_is_no_secret(scene: Scene) -> None:
+async def test_empty_line_in_the_secret_file_is_not_a_secret(scene: Scene) -> None:
     scene.secret_file.write_text(f"\n  \n{SECRET}\n\n")
     assert await scene.send(signature=sign(BODY, "")) == 401
     assert await scene.send() == 202
@@ -155,7 +155,7 @@ async def test_both_secrets_work_during_rotation(scene: Scene) -> None:
 
 
 @pytest.mark.parametrize("content", [None, b"", b"\n \n", b"\xff\xfe", b"one\n" * 9])
-async def test_without_a_secret_nothing_is_taken(scene: Scene, content: bytes | None) -> None:
+async def test_without_a_secret_no_delivery_is_accepted(scene: Scene, content: bytes | None) -> None:
     scene.secret_file.unlink()
     if content is not None:
         scene.secret_file.write_bytes(content)
@@ -171,7 +171,7 @@ async def test_other_events_are_ignored(scene: Scene) -> None:
 
 
 @pytest.mark.parametrize("event", ["ping", "workflow_job"])
-async def test_a_webhook_that_sends_forms_is_refused_from_its_ping_on(scene: Scene, event: str) -> None:
+async def test_form_encoded_webhook_is_refused_starting_with_its_ping(scene: Scene, event: str) -> None:
     assert await scene.send(b"payload=%7B%7D", event=event, content_type="application/x-www-form-urlencoded") == 415
     assert scene.refused == 1
 
@@ -270,7 +270,7 @@ def post(port: int, body: bytes, signature: str) -> int:
     return status
 
 
-async def test_a_delivery_over_a_socket(scene: Scene) -> None:
+async def test_delivery_over_a_socket_is_accepted(scene: Scene) -> None:
     async with served(scene) as port:
         assert await asyncio.to_thread(post, port, BODY, sign(BODY)) == 202
         assert await asyncio.to_thread(post, port, BODY, sign(BODY, "another")) == 401

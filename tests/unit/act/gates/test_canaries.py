@@ -14,7 +14,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def close(bench, access, *canaries):
-    """Close the open group; return the names on its list, and the changes that were taken for external ones."""
+    """Close the open group; return the names on its list, and the changes that were classified as external."""
     names = frozenset(f"acme/{name}" for name in canaries)
     gate = RunnerGroupAccess({"acme": bench.client}, bench.clock, lambda _: names)
 

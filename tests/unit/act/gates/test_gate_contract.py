@@ -1,4 +1,4 @@
-"""What every gate strategy promises, held against the simulated GitHub."""
+"""The contract of every gate strategy, tested against the simulated GitHub."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -29,7 +29,7 @@ def test_every_strategy_has_a_gate() -> None:
     assert set(STRATEGIES) == set(GateStrategy)
 
 
-async def test_an_open_gate_reads_open_and_a_shut_one_shut(bench: Bench) -> None:
+async def test_gate_reads_as_open_or_closed_to_match_its_state(bench: Bench) -> None:
     assert (await bench.state(EU), await bench.state(US)) == (GateState.OPEN, GateState.SHUT)
     assert (bench.serves(EU), bench.serves(US)) == (True, False)
 
@@ -48,11 +48,11 @@ async def test_an_open_gate_is_not_opened_again(bench: Bench) -> None:
     assert bench.gate.open_calls(await bench.read(EU), bench.access) == ()
 
 
-async def test_a_shut_gate_is_not_shut_again(bench: Bench) -> None:
+async def test_closed_gate_is_not_closed_again(bench: Bench) -> None:
     assert bench.gate.shut_calls(await bench.read(US), bench.access, bench.canary) == ()
 
 
-async def test_a_switch_ends_with_the_one_open_and_the_other_shut(bench: Bench) -> None:
+async def test_switch_ends_with_the_target_open_and_the_source_closed(bench: Bench) -> None:
     await bench.open(US)
     assert bench.serves(US), "open before shut"
     await bench.shut(EU)
@@ -91,7 +91,7 @@ async def test_a_switch_and_back_leaves_everything_as_it_was(bench: Bench) -> No
 
 
 @pytest.mark.parametrize("done", [0, 1, 2])
-async def test_a_switch_that_stops_anywhere_is_taken_back_by_its_before_images(bench: Bench, done: int) -> None:
+async def test_switch_that_stops_at_any_point_is_rolled_back_from_its_before_images(bench: Bench, done: int) -> None:
     before = {name: await bench.read(name) for name in (EU, US)}
     for step, name in ((bench.open, US), (bench.shut, EU))[:done]:
         await step(name)
@@ -114,12 +114,12 @@ async def test_concurrent_change_by_an_administrator_is_kept(bench: Bench) -> No
     assert bench.serves(EU)
 
 
-async def test_an_image_outlives_the_store(bench: Bench) -> None:
+async def test_gate_image_survives_encoding_for_the_store(bench: Bench) -> None:
     image = await bench.read()
     assert decode(type(image), encode(image)) == image
 
 
-async def test_a_gate_that_is_not_there_is_refused_with_its_name(bench: Bench) -> None:
+async def test_missing_gate_is_refused_with_its_name(bench: Bench) -> None:
     ref = replace(bench.refs[EU], group="NOWHERE")
     if ref.variable:
         ref = replace(ref, variable="NOWHERE")
@@ -127,18 +127,18 @@ async def test_a_gate_that_is_not_there_is_refused_with_its_name(bench: Bench) -
         await bench.gate.read(ref)
 
 
-async def test_a_connection_that_is_not_there_is_refused(bench: Bench) -> None:
+async def test_unknown_connection_is_refused(bench: Bench) -> None:
     with pytest.raises(Refused, match="connection elsewhere is not configured"):
         await bench.gate.read(replace(bench.refs[EU], connection="elsewhere"))
 
 
-async def test_its_scope_names_the_members_that_it_concerns(bench: Bench) -> None:
+async def test_gate_scope_names_the_affected_members(bench: Bench) -> None:
     line = scope_of(await bench.read(EU), bench.fleet)
     assert "linux@eu-west" in line
     assert ("linux@us-east" in line) == bench.refs[EU].rivals(bench.refs[US])
 
 
-async def test_the_gate_of_a_renamed_repository_is_switched_all_the_same(tmp_path: Path) -> None:
+async def test_gate_of_a_renamed_repository_is_still_switched(tmp_path: Path) -> None:
     """GitHub answers reads with 301 and writes with 307; both lead to the repository's id."""
     bench = variable_of_repository(tmp_path)
     github = bench.world.github
@@ -150,8 +150,8 @@ async def test_the_gate_of_a_renamed_repository_is_switched_all_the_same(tmp_pat
     assert [landed.path for landed in github.landed] == ["/repos/acme/site/actions/variables/LINUX_RUNNER"]
 
 
-async def test_a_group_whose_workflows_are_fixed_is_shut_and_put_back(tmp_path: Path) -> None:
-    """GitHub refuses a PATCH that names them, and keeps them whatever else it changes."""
+async def test_group_with_read_only_workflow_restrictions_is_closed_and_restored(tmp_path: Path) -> None:
+    """GitHub refuses a PATCH that names the workflows, and keeps them when other settings change."""
     bench = access_of_organization(tmp_path)
     github = bench.world.github
     fixed = {"restricted_to_workflows": True, "selected_workflows": ("acme/web/ci.yml@main",)}
@@ -161,7 +161,7 @@ async def test_a_group_whose_workflows_are_fixed_is_shut_and_put_back(tmp_path: 
     before, access = await bench.read(), Access(Visibility.PRIVATE)
     await bench.send(EU, bench.gate.shut_calls(before, access, bench.canary))
     assert bench.gate.state(await bench.read(), access, bench.canary) is GateState.SHUT
-    # What was read before the restriction was fixed can't be brought back, and is no reason to go on trying.
+    # The state from before the restriction became read-only can't be restored, so the rollback stops retrying.
     earlier = replace(before, restricted_to_workflows=False, selected_workflows=())
     await bench.send(EU, bench.gate.restore_calls(await bench.read(), earlier))
     assert bench.gate.restore_calls(await bench.read(), earlier) == ()

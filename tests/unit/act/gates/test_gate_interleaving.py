@@ -1,4 +1,4 @@
-"""An administrator, or Terraform, edits a runner group while a switch writes to it: nothing of theirs is lost (S5)."""
+"""An administrator, or Terraform, edits a runner group while a switch writes to it: no edit is lost (S5)."""
 
 import asyncio
 import tempfile
@@ -29,9 +29,9 @@ GROUPS = {EU: "arc-eu", US: "arc-us"}
 
 @dataclass
 class Admin:
-    """A user with the right to change runner groups, and what they meant each list to be beside our scope.
+    """A user who may change runner groups, and the entries they want on each list outside our scope.
 
-    The scope is whom the pool's groups let in when the switch begins; whom they let in later is theirs alone.
+    The scope is the repositories that the pool's groups allow when the switch begins; later additions are the user's.
     """
 
     bench: Bench
@@ -68,7 +68,7 @@ class Admin:
         self.put(cluster, visibility="all")
 
     def empty(self, cluster: str) -> None:
-        """What Terraform does with a list that it thinks is its own: the scope goes too."""
+        """Empty the list, including our scope, as Terraform does with a list that it manages."""
         self.put(cluster, repositories=frozenset())
         self.meant[cluster] = set()
 
@@ -81,7 +81,7 @@ class Admin:
         self.gone.add(cluster)
 
     def foreign(self, cluster: str) -> set[int]:
-        """What is on a group's list beside our scope and canaries."""
+        """Return the entries of a group's list other than our scope and canaries."""
         scope = {self.repositories[name] for name in ("web", "api", "canary")}
         return set(self.group(cluster).repositories) - scope
 
@@ -121,7 +121,7 @@ class Edit:
 
 
 async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
-    """Carry a switch out while a user edits."""
+    """Run a switch while a user edits."""
     bench = access_of_organization(folder)
     admin = Admin(bench)
     methods: list[str] = []
@@ -183,15 +183,15 @@ def test_external_edits_are_kept_and_the_switch_completes_or_needs_an_operator(e
     match intent.outcome:
         case Outcome.DONE:
             assert US in admin.gone or run.bench.serves(US) or admin.group(US).visibility == "all" or emptied
-            # An edit that comes last, or in the middle of the last reading, is what the next poll is for.
+            # The next poll catches an edit that comes last, or during the last read.
             assert EU in admin.gone or not run.bench.serves(EU) or run.next_seen is not GateState.SHUT
         case Outcome.INCOMPLETE:
-            # Who shut it may have widened it after our last reading.
+            # The user who closed it may have widened it after our last read.
             assert US in admin.gone or not run.bench.serves(US) or admin.group(US).visibility == "all", intent.note
         case Outcome.ROLLED_BACK:
             assert EU in admin.gone or run.bench.serves(EU) or emptied
         case Outcome.ABANDONED:
-            # A gate could not be read for so long that the request has lapsed; what is open stays open.
+            # A gate was unreadable until the request expired; open gates stay open.
             assert admin.gone
             groups = {name: admin.group(name) for name in {EU, US} - admin.gone}
             serving = [run.bench.serves(name) or group.visibility == "all" for name, group in groups.items()]
@@ -213,7 +213,7 @@ async def test_each_write_is_based_on_the_preceding_read(tmp_path: Path) -> None
 
 @pytest.mark.anyio
 async def test_changes_by_others_are_in_the_record_of_the_switch(tmp_path: Path) -> None:
-    # The first read of a step is of the groups and of the list; the edit comes with the reading back.
+    # A step first reads the groups and the list; the edit happens during the read-back.
     run = await switch(tmp_path, [Edit(Admin.add, US, 2)], PLANNED)
     assert run.intent.outcome is Outcome.DONE
     assert "Kept an external change: acme/new added" in run.intent.records[0].text

@@ -1,4 +1,4 @@
-"""Whatever the gate is: a user puts it back between the two steps of a switch, and the switch still ends correctly."""
+"""For every kind of gate: a user reverts it between the two steps of a switch, and the switch still ends correctly."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.mark.parametrize("make", BENCHES, ids=lambda make: make.__name__)
-async def test_a_gate_that_is_put_back_on_the_way_is_opened_again(
+async def test_gate_that_is_reverted_during_the_switch_is_opened_again(
     make: Callable[[Path], Bench], tmp_path: Path
 ) -> None:
     bench = make(tmp_path)

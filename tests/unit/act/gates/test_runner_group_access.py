@@ -24,7 +24,7 @@ from monitor.model.verdict import GateState
 GATE = GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "main", "acme", "arc-eu")
 UNIVERSE = tuple(Repository(number, f"acme/r{number}") for number in range(1, 9))
 PRIVATE = frozenset(range(1, 6))
-"""Of the universe these are private, the others public."""
+"""These repositories are private; all others are public."""
 
 SELECTED, ALL, PRIVATELY = Visibility.SELECTED, Visibility.ALL, Visibility.PRIVATE
 
@@ -43,7 +43,7 @@ def image(visibility: Visibility = SELECTED, *numbers: int) -> GateImage:
 
 @dataclass(frozen=True)
 class Group:
-    """What GitHub keeps of a group, and how the calls change it. The list survives a change of visibility, hidden.
+    """A group as GitHub stores it, and how the calls change it. The list survives a change of visibility, hidden.
 
     Attributes:
         clears: a PATCH with visibility ``selected`` empties the list instead, as measured on github.com.
@@ -95,7 +95,7 @@ class Group:
 
     @property
     def grants(self) -> frozenset[tuple[int, str]]:
-        """Who may use the runners, and from which workflow; ``*`` is any."""
+        """Return who may use the runners, and from which workflow; ``*`` is any."""
         ids = {
             SELECTED: self.hidden,
             PRIVATELY: PRIVATE,
@@ -113,7 +113,7 @@ class Group:
 
 
 def run(group_now: Group, calls: tuple[Call, ...]) -> list[Group]:
-    """Every state on the way, the first one included."""
+    """Return every intermediate state, including the first."""
     states = [group_now]
     for call in calls:
         states.append(states[-1].after(call))
@@ -146,7 +146,9 @@ STATES = [
 
 
 @pytest.mark.parametrize(("shown", "access", "canary", "state"), STATES)
-def test_the_state_of_a_group(shown: GateImage, access: Access, canary: tuple[int, ...], state: GateState) -> None:
+def test_gate_state_follows_from_group_scope_and_canaries(
+    shown: GateImage, access: Access, canary: tuple[int, ...], state: GateState
+) -> None:
     assert state_of(shown, access, canaries(*canary)) is state
 
 
@@ -200,7 +202,7 @@ def test_closing_removes_only_the_repositories_of_the_pool() -> None:
     assert call.why == "close arc-eu: remove 2 repositories, keep 2"
 
 
-def test_shutting_a_group_for_all_repositories_keeps_the_canaries() -> None:
+def test_closing_a_group_for_all_repositories_sets_visibility_then_lists_the_canaries() -> None:
     calls = shut_calls(image(ALL), Access(ALL, some(1, 8)), canaries(8))
     assert [call.method for call in calls] == ["PATCH", "PUT"]
     assert calls[0].body is not None
@@ -208,19 +210,19 @@ def test_shutting_a_group_for_all_repositories_keeps_the_canaries() -> None:
     assert calls[1].body == {"selected_repository_ids": [8]}
 
 
-def test_closing_a_group_for_all_repositories_keeps_the_canaries() -> None:
+def test_closing_a_listed_group_of_a_pool_for_all_repositories_keeps_only_the_canaries() -> None:
     (call,) = shut_calls(image(SELECTED, 1, 2, 8), Access(ALL), canaries(8))
     assert call.body == {"selected_repository_ids": [8]}
 
 
-def test_canaries_go_by_name_without_regard_to_case() -> None:
+def test_canaries_are_matched_by_name_ignoring_case() -> None:
     shown, access, canary = image(SELECTED, 1, 8), Access(SELECTED, some(1, 8)), frozenset({"ACME/R8"})
     (call,) = shut_calls(shown, access, canary)
     assert call.body == {"selected_repository_ids": [8]}
     assert state_of(image(SELECTED, 8), access, canary) is GateState.SHUT
 
 
-def test_a_shut_group_needs_no_call() -> None:
+def test_closed_group_needs_no_call() -> None:
     assert shut_calls(image(SELECTED, 3, 8), Access(SELECTED, some(1, 2)), canaries(8)) == ()
     assert shut_calls(image(SELECTED), Access(ALL), canaries()) == ()
 
@@ -293,7 +295,7 @@ def test_closing_a_group_never_grants_extra_access(
     end = states[-1]
     stated = {number for number in range(1, 9) if f"acme/r{number}" in canary}
     if shown.visibility is PRIVATELY and shown.allows_public_repositories:
-        stated |= hidden - PRIVATE  # the one case that the code tells of
+        stated |= hidden - PRIVATE  # the only exception, documented in the code
     assert state_of(end.image, access, canary) in {GateState.SHUT, GateState.UNKNOWN}
     if access.repositories and not {item.full_name for item in access.repositories} <= canary:
         assert state_of(end.image, access, canary) is GateState.SHUT
@@ -306,7 +308,7 @@ def test_closing_a_group_never_grants_extra_access(
 
 
 @given(all_images(), all_accesses, canary_sets)
-def test_shutting_keeps_canaries_and_repositories_out_of_scope(
+def test_closing_keeps_canaries_and_repositories_out_of_scope(
     shown: GateImage, access: Access, canary: frozenset[str]
 ) -> None:
     end = run(Group.of(shown), shut_calls(shown, access, canary))[-1]
@@ -340,7 +342,7 @@ def test_reopening_grants_the_same_access(
 
 
 @given(all_images(), all_images(), ids, st.integers(0, 3))
-def test_restoring_gives_the_before_image_back_from_wherever_it_was_killed(
+def test_restore_reaches_the_before_image_after_a_crash_at_any_point(
     shown: GateImage, before: GateImage, hidden: frozenset[int], done: int
 ) -> None:
     half = run(Group.of(shown, hidden), restore_calls(shown, before)[:done])[-1]
@@ -377,14 +379,14 @@ def test_rollback_never_grants_extra_access(shown: GateImage, before: GateImage,
         and before.restricted_to_workflows
         and not set(shown.selected_workflows) & set(before.selected_workflows)
     )
-    if nothing_in_common:  # told in the code: an empty list of workflows is not documented
+    if nothing_in_common:  # documented in the code: GitHub doesn't document an empty list of workflows
         return
     for state in states:
         assert state.grants <= states[0].grants | states[-1].grants
 
 
 @given(all_images(), all_accesses, canary_sets, ids)
-def test_a_switch_that_is_taken_back_leaves_no_trace(
+def test_rolled_back_switch_leaves_no_trace(
     shown: GateImage, access: Access, canary: frozenset[str], hidden: frozenset[int]
 ) -> None:
     shut = run(Group.of(shown, hidden), shut_calls(shown, access, canary))[-1]
@@ -405,7 +407,7 @@ def gate_of(scene: Bench) -> RunnerGroupAccess:
 
 
 @pytest.mark.anyio
-async def test_reading_takes_the_whole_group_past_the_cache(scene: Bench) -> None:
+async def test_read_gets_the_whole_group_and_bypasses_the_cache(scene: Bench) -> None:
     stated = group(7, "arc-eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["a"])
     scene.github.on(f"GET {GROUPS}", paged("runner_groups", [group(1, "Default", "all"), stated], linked=False))
     scene.github.on(f"GET {GROUPS}/7/repositories", paged("repositories", repositories(*range(250)), linked=False))
@@ -418,7 +420,7 @@ async def test_reading_takes_the_whole_group_past_the_cache(scene: Bench) -> Non
 
 
 @pytest.mark.anyio
-async def test_a_group_without_a_list_has_none_read(scene: Bench) -> None:
+async def test_list_is_not_read_for_a_group_that_has_none(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu", "all"))))
     assert (await gate_of(scene).read(GATE)).repositories == ()
     assert len(scene.github.seen) == 1

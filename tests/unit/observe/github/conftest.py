@@ -1,4 +1,4 @@
-"""What the tests of GitHub's side share."""
+"""Fixtures for the GitHub tests."""
 
 import pytest
 from support.github.scripted import TOKEN, Bench, bench

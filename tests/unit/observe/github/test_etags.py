@@ -28,7 +28,7 @@ def kept(etag: str) -> Kept:
 
 @settings(deadline=None)
 @given(body=st.binary(max_size=300), old=st.text("abc0_", min_size=1), new=st.text("abc0_", min_size=1))
-def test_the_tag_under_a_new_token_is_the_one_that_github_would_give(body: bytes, old: str, new: str) -> None:
+def test_etag_is_recomputed_for_a_new_token_as_github_would(body: bytes, old: str, new: str) -> None:
     store = ETags(ACCEPT, rotating=True)
     store.keep(KEY, old, kept(entity_tag(ACCEPT, f"Bearer {old}", body)), body)
     found = store.find(KEY, new)
@@ -42,7 +42,7 @@ def test_the_tag_under_a_new_token_is_the_one_that_github_would_give(body: bytes
     ("etag", "rotating"),
     [('"abc"', True), ('W/"' + "0" * 64 + '"', True), (entity_tag(ACCEPT, "Bearer one", b"body"), False)],
 )
-def test_a_tag_that_is_made_otherwise_ends_with_its_token(etag: str, *, rotating: bool) -> None:
+def test_etag_that_cannot_be_recomputed_expires_with_its_token(etag: str, *, rotating: bool) -> None:
     store = ETags(ACCEPT, rotating=rotating)
     store.keep(KEY, "one", kept(etag), b"body")
     assert store.size == 0
@@ -51,14 +51,14 @@ def test_a_tag_that_is_made_otherwise_ends_with_its_token(etag: str, *, rotating
     assert store.find(KEY, "one") is None
 
 
-def test_an_answer_without_a_tag_is_not_kept_and_takes_the_place_of_an_older_one() -> None:
+def test_response_without_an_etag_is_not_cached_and_evicts_the_older_one() -> None:
     store = ETags(ACCEPT, rotating=True)
     store.keep(KEY, "one", kept('"a"'), b"")
     store.keep(KEY, "one", kept(""), b"")
     assert store.find(KEY, "one") is None
 
 
-def test_what_was_used_longest_ago_makes_room(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_least_recently_used_entry_is_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(responses, "CACHE_ENTRIES", 2)
     store = ETags(ACCEPT, rotating=True)
     one, two, three = (("/1", (), object), ("/2", (), object), ("/3", (), object))
@@ -69,7 +69,7 @@ def test_what_was_used_longest_ago_makes_room(monkeypatch: pytest.MonkeyPatch) -
     assert [store.find(key, "t") is not None for key in (one, two, three)] == [True, False, True]
 
 
-def test_bodies_are_bounded_in_all_and_forgotten_with_their_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_bodies_have_a_total_size_limit_and_are_evicted_with_their_entry(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(responses, "CACHE_BYTES", 3000)
     store = ETags(ACCEPT, rotating=True)
     for number in range(20):
@@ -82,7 +82,7 @@ def test_bodies_are_bounded_in_all_and_forgotten_with_their_answer(monkeypatch: 
 
 
 def as_github(body: object) -> Answer:
-    """An answer whose tag is made as GitHub's is said to be made."""
+    """Return a response whose ETag is computed the way GitHub reportedly does."""
 
     def answer(request: Request) -> Response:
         raw = json.dumps(body).encode()
@@ -112,14 +112,14 @@ async def test_an_unchanged_answer_stays_free_when_the_token_changes(tmp_path: P
     assert scene.client.counters.not_modified == 1
 
 
-async def test_what_changed_meanwhile_is_never_taken_for_the_same(tmp_path: Path) -> None:
+async def test_changed_response_is_never_served_from_the_cache(tmp_path: Path) -> None:
     scene = app_bench(key_in(tmp_path, pem()))
     scene.github.on(f"GET {GROUPS}", as_github(groups(group(2, "eu"))), as_github(groups(group(2, "us"))))
     assert await rotated(scene) == ["eu", "us"]
     assert scene.client.counters.not_modified == 0
 
 
-async def test_a_token_that_is_refused_does_not_cost_the_kept_answers(tmp_path: Path) -> None:
+async def test_rejected_token_does_not_clear_the_cache(tmp_path: Path) -> None:
     scene = app_bench(key_in(tmp_path, pem()))
     same = as_github(groups(group(2, "eu")))
     scene.github.on(f"GET {GROUPS}", same, lambda _: Response(b"{}", 401), same)

@@ -29,7 +29,7 @@ JOB = "GET /repos/acme/web/actions/jobs"
 
 
 class Feed:
-    """A feed, and deliveries with names of their own."""
+    """A feed, and deliveries with unique ids."""
 
     def __init__(self, url: str = "https://github.com/acme") -> None:
         self.clock = FakeClock(START)
@@ -45,7 +45,7 @@ class Feed:
 
 
 def heard(clock: FakeClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> tuple[Bench, WorkflowJobs, RestProbe]:
-    """A probe whose feed has heard of jobs, over a scripted GitHub with one group."""
+    """A probe whose feed has received job webhooks, over a scripted GitHub with one group."""
     scene = bench(sentinels=sentinels)
     scene.clock.at = clock.at
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(2, "eu", "all"))))
@@ -57,7 +57,7 @@ def heard(clock: FakeClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> 
     return scene, jobs, RestProbe(scene.access, scene.client, pools, scene.clock, Timing(), jobs)
 
 
-# One job's life
+# A job's lifecycle
 
 
 def test_a_job_waits_until_a_runner_takes_it() -> None:
@@ -70,7 +70,7 @@ def test_a_job_waits_until_a_runner_takes_it() -> None:
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(["queued", "in_progress", "completed"])))
-def test_the_end_is_the_same_whatever_the_order(order: tuple[str, ...]) -> None:
+def test_final_state_is_the_same_in_any_delivery_order(order: tuple[str, ...]) -> None:
     seen = Feed()
     seen.clock.at += 60
     bodies = {
@@ -109,7 +109,7 @@ def test_prompt_re_run_of_a_queued_job_is_timed_from_its_first_attempt(rerun_aft
     assert seen.jobs.value({2: "eu"}).ended["eu"].waits == waited(wait)
 
 
-def test_a_cancelled_job_started_nowhere() -> None:
+def test_cancelled_job_does_not_count_as_a_start() -> None:
     seen = Feed()
     seen.deliver("queued", job(1, "queued", START))
     seen.deliver("completed", job(1, "completed", START, conclusion="cancelled", runner_id=0, runner_group_id=0))
@@ -129,7 +129,7 @@ def test_a_cancelled_job_started_nowhere() -> None:
     ],
 )
 async def test_a_job_waits_for_a_runner_from_its_approval_on(held: str, first: list[str], *, polled: bool) -> None:
-    """GitHub calls it queued, then waiting, then queued again, and promises neither order nor delivery."""
+    """GitHub reports queued, then waiting, then queued again, and guarantees neither order nor delivery."""
     scene, jobs, probe = heard(FakeClock(START))
     scene.github.on(f"{JOB}/1", tagged(job(1, held, START)))
     for action in (held if one == "held" else one for one in first):
@@ -149,7 +149,7 @@ async def test_a_job_waits_for_a_runner_from_its_approval_on(held: str, first: l
     assert [one.created_at for one in jobs.waiting()] == [approved_at]
 
 
-async def test_a_late_report_of_an_approval_that_is_over_hides_no_waiting_job() -> None:
+async def test_late_webhook_for_a_finished_approval_hides_no_queued_job() -> None:
     scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     jobs.take("late", delivery("waiting", job(1, "waiting", START)))
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
@@ -158,7 +158,7 @@ async def test_a_late_report_of_an_approval_that_is_over_hides_no_waiting_job() 
     assert [one.id for one in jobs.waiting()] == [1]
 
 
-async def test_a_job_of_a_repository_that_no_group_lets_in_waits_for_no_runner() -> None:
+async def test_job_of_a_repository_without_group_access_does_not_count_as_queued() -> None:
     scene, jobs, probe = heard(FakeClock(START))
     access = f"GET {GROUPS}/2/repositories"
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(2, "eu", "selected"))))
@@ -167,7 +167,7 @@ async def test_a_job_of_a_repository_that_no_group_lets_in_waits_for_no_runner()
     jobs.take("web", delivery("queued", job(1, "queued", START)))
     jobs.take("api", delivery("queued", job(2, "queued", START), "acme/api"))
     assert [one.id for one in jobs.waiting()] == [1]
-    # What was let in before is a user of the pool, who waits because it is shut out.
+    # A repository that had access before uses the pool; its job is queued because it lost that access.
     scene.github.on(access, tagged({"total_count": 1, "repositories": [{"id": 2, "full_name": "acme/api"}]}))
     scene.clock.at += Timing().freshness
     for number in (1, 2):
@@ -193,7 +193,7 @@ def test_jobs_that_may_go_to_no_watched_scale_set_are_dropped_once_its_labels_ar
     assert seen.waiting == [1, 2]
 
 
-# Which group served it
+# Which group ran the job
 
 
 def test_newest_start_is_reported_under_the_current_group_name() -> None:
@@ -221,7 +221,7 @@ def test_a_job_start_is_never_later_than_its_webhook() -> None:
     assert seen.jobs.value({2: "eu"}).starts == {"eu": START}
 
 
-# Whose it is, and what it looks like
+# Ownership and format of deliveries
 
 
 @pytest.mark.parametrize(
@@ -239,7 +239,7 @@ def test_a_job_start_is_never_later_than_its_webhook() -> None:
         ("https://github.com/enterprises/corp", "acme/web", {}, False),
     ],
 )
-def test_only_what_belongs_to_the_connection_is_taken(url: str, repository: str, more: Json, *, ours: bool) -> None:
+def test_only_deliveries_for_the_connection_are_accepted(url: str, repository: str, more: Json, *, ours: bool) -> None:
     seen = Feed(url)
     taken = seen.deliver("queued", job(1, "queued", START), repository, **more)
     assert (taken is Taken.NEW, seen.waiting) == (ours, [1] if ours else [])
@@ -269,7 +269,7 @@ def test_a_delivery_counts_once() -> None:
         ("line\nbreak", delivery("queued", job(1, "queued", START))),
     ],
 )
-def test_what_makes_no_sense_is_counted_and_left(name: str, body: bytes) -> None:
+def test_malformed_delivery_is_counted_and_ignored(name: str, body: bytes) -> None:
     seen = Feed()
     assert seen.jobs.take(name, body) is Taken.UNREADABLE
     assert (seen.waiting, seen.jobs.value({}).refused, seen.jobs.value({}).since) == ([], 1, None)
@@ -285,7 +285,7 @@ FIELDS = [*job(1, "queued", START)]
 
 @settings(deadline=None)
 @given(fields=st.dictionaries(st.sampled_from(FIELDS), ANYTHING, max_size=6), action=st.text(max_size=20))
-def test_no_delivery_breaks_it(fields: Json, action: str) -> None:
+def test_arbitrary_delivery_does_not_crash_the_feed(fields: Json, action: str) -> None:
     seen = Feed()
     body = delivery(action, job(1, "queued", START) | fields)
     assert seen.jobs.take("d", body) in set(Taken)
@@ -294,7 +294,7 @@ def test_no_delivery_breaks_it(fields: Json, action: str) -> None:
 
 @settings(deadline=None)
 @given(body=st.binary(max_size=200) | ANYTHING.map(lambda value: json.dumps(value).encode()))
-def test_no_bytes_break_it(body: bytes) -> None:
+def test_arbitrary_bytes_do_not_crash_the_feed(body: bytes) -> None:
     assert Feed().jobs.take("d", body) is Taken.UNREADABLE
 
 
@@ -313,7 +313,7 @@ def test_memory_is_bounded_and_the_oldest_jobs_stay(monkeypatch: pytest.MonkeyPa
     assert [seen.jobs.taken_up(100 + number) for number in (0, 9)] == [False, True]
 
 
-def test_what_was_sent_again_long_after_is_not_believed_before_it_was_asked_for() -> None:
+def test_late_redelivery_does_not_count_before_the_job_is_looked_up() -> None:
     seen = Feed()
     seen.deliver("queued", job(1, "queued", START - CONFIRM_AFTER - 1))
     assert seen.waiting == []
@@ -321,7 +321,7 @@ def test_what_was_sent_again_long_after_is_not_believed_before_it_was_asked_for(
     assert seen.waiting == []
 
 
-# When it may say that nobody waits
+# When the feed may report an empty queue
 
 
 async def test_without_any_delivery_the_queue_is_a_gap() -> None:
@@ -359,10 +359,10 @@ def test_the_queue_is_not_complete_if_a_job_starts_without_a_delivery() -> None:
     assert seen.jobs.value({}).whole
 
 
-# Asking for those that wait for long
+# Looking up long-queued jobs
 
 
-async def test_a_job_that_waits_for_long_is_asked_for_and_counts_on() -> None:
+async def test_long_queued_job_is_looked_up_and_still_counts() -> None:
     scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
     scene.github.on("GET /repos/acme/web/actions/runs/7", tagged({"id": 7, "created_at": "2026-09-21T14:00:00Z"}))
@@ -386,7 +386,7 @@ async def test_a_job_without_a_webhook_for_its_end_is_looked_up() -> None:
     assert seen.feed.starts["eu"] == pytest.approx(START + 30, abs=1)
 
 
-async def test_a_few_are_asked_for_at_a_time_the_oldest_first() -> None:
+async def test_jobs_are_looked_up_a_few_at_a_time_oldest_first() -> None:
     bodies = [delivery("queued", job(number, "queued", START - number)) for number in range(10)]
     scene, _, probe = heard(FakeClock(START), *bodies)
     for number in range(10):
@@ -397,7 +397,7 @@ async def test_a_few_are_asked_for_at_a_time_the_oldest_first() -> None:
     assert asked == ["9", "8", "7", "6"]
 
 
-async def test_a_job_that_cannot_be_asked_for_counts_for_a_while_and_leaves_a_gap() -> None:
+async def test_job_whose_lookup_fails_counts_for_a_while_and_leaves_a_gap() -> None:
     scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     scene.clock.at += CONFIRM_AFTER
     seen = await probe.poll()
@@ -412,7 +412,7 @@ async def test_a_job_that_cannot_be_asked_for_counts_for_a_while_and_leaves_a_ga
     assert len(scene.github.asked(f"{JOB}/1")) == 1
 
 
-async def test_a_github_in_trouble_is_not_asked_for_job_after_job() -> None:
+async def test_job_lookups_stop_while_github_is_failing() -> None:
     bodies = [delivery("queued", job(number, "queued", START)) for number in range(3)]
     scene, jobs, probe = heard(FakeClock(START), *bodies)
     scene.clock.at += CONFIRM_AFTER
@@ -445,7 +445,7 @@ async def test_without_sentinels_the_queue_comes_from_webhooks() -> None:
     }
 
 
-async def test_a_job_is_counted_once_however_it_was_learnt() -> None:
+async def test_job_from_several_sources_is_counted_once() -> None:
     both, gone = job(1, "queued", START), job(2, "queued", START)
     scene, _, probe = heard(
         FakeClock(START),

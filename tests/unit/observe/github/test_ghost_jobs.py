@@ -1,4 +1,4 @@
-"""Jobs that GitHub calls queued and will never run, and queues that are known only in part."""
+"""Jobs that GitHub reports as queued but will never run, and queues that are only partly known."""
 
 import pytest
 from support.github.deliveries import delivery, job, started, timestamp

@@ -30,7 +30,7 @@ def key_file(tmp_path: Path) -> Path:
 
 
 @pytest.mark.parametrize("form", [PrivateFormat.PKCS8, PrivateFormat.TraditionalOpenSSL])
-async def test_the_apps_key_buys_a_token(tmp_path: Path, form: PrivateFormat) -> None:
+async def test_app_key_is_exchanged_for_a_token(tmp_path: Path, form: PrivateFormat) -> None:
     key_file = key_in(tmp_path, pem(form))
     scene = app_bench(key_file)
     await scene.client.get("/meta")
@@ -57,7 +57,7 @@ async def test_reading_and_writing_have_tokens_of_their_own(key_file: Path) -> N
     assert used == ["ghs_secret1", "ghs_secret1", "ghs_secret2"]
 
 
-async def test_jobs_are_asked_for_only_where_they_are_watched(key_file: Path) -> None:
+async def test_permission_for_jobs_is_requested_only_if_they_are_monitored(key_file: Path) -> None:
     scene = app_bench(key_file, sentinels=("web",))
     await scene.client.get("/meta")
     auth = {"organization_self_hosted_runners": "read", "actions": "read", "metadata": "read"}
@@ -79,7 +79,7 @@ async def test_concurrent_requests_share_one_new_token(key_file: Path) -> None:
     assert len(scene.github.asked(MINT)) == 1
 
 
-async def test_a_token_is_renewed_ten_minutes_before_it_ends(key_file: Path) -> None:
+async def test_token_is_renewed_ten_minutes_before_it_expires(key_file: Path) -> None:
     scene = app_bench(key_file)
     await scene.client.get("/meta")
     scene.clock.at += 2990
@@ -155,14 +155,14 @@ async def test_a_key_that_github_does_not_know_is_not_tried_again(key_file: Path
 @pytest.mark.parametrize(
     ("status", "words"), [(404, "installation 42"), (422, "permissions requested"), (403, "suspended")]
 )
-async def test_an_installation_that_gives_no_token_is_our_fault(key_file: Path, status: int, words: str) -> None:
+async def test_installation_that_issues_no_token_is_a_local_problem(key_file: Path, status: int, words: str) -> None:
     scene = app_bench(key_file)
     scene.github.on(MINT, reply({"message": f"The permissions requested are suspended ({words})"}, status))
     with pytest.raises(Unauthorised, match=words):
         await scene.client.get("/meta")
 
 
-async def test_a_limit_on_tokens_stops_monitoring(key_file: Path) -> None:
+async def test_rate_limit_on_token_requests_stops_monitoring(key_file: Path) -> None:
     scene = app_bench(key_file)
     scene.github.on(MINT, reply({"message": "secondary rate limit"}, 403, retry_after="30"))
     for _ in range(3):
@@ -227,7 +227,7 @@ async def test_app_on_ghes_uses_the_api_path(key_file: Path) -> None:
     assert (await scene.client.get("/meta")).data == {"installed_version": "3.19.0"}
 
 
-# Keys that change
+# Key rotation
 
 OTHER = rsa.generate_private_key(public_exponent=65537, key_size=2048)
 
@@ -237,7 +237,7 @@ def other_pem() -> bytes:
 
 
 def accepting(github: ScriptedGitHub, key: rsa.RSAPrivateKey) -> Answer:
-    """Tokens for JWTs that this key signed, and 401 for others, in GitHub's words."""
+    """Issue tokens for JWTs that this key signed, and return GitHub's 401 message for others."""
     fine = minted(github)
 
     def answer(request: Request) -> Response:
@@ -255,7 +255,7 @@ def accepting(github: ScriptedGitHub, key: rsa.RSAPrivateKey) -> Answer:
     return answer
 
 
-async def test_a_key_that_is_put_in_the_place_of_the_old_one_is_used_for_the_next_token(tmp_path: Path) -> None:
+async def test_replaced_key_is_used_for_the_next_token(tmp_path: Path) -> None:
     key_file = key_in(tmp_path, pem())
     scene = app_bench(key_file)
     scene.github.on(MINT, accepting(scene.github, KEY))
@@ -290,7 +290,7 @@ async def test_when_no_key_is_accepted_every_one_is_named(tmp_path: Path) -> Non
         await scene.client.get("/meta")
 
 
-async def test_trouble_at_github_is_not_taken_for_a_bad_key(tmp_path: Path) -> None:
+async def test_github_error_is_not_mistaken_for_a_bad_key(tmp_path: Path) -> None:
     scene = two_keys(tmp_path, pem(), other_pem())
     scene.github.on(MINT, reply({}, 502))
     with pytest.raises(Transient):

@@ -99,7 +99,7 @@ async def test_error_includes_the_fix(
 
 
 @pytest.mark.parametrize("error", [ConnectionRefusedError(), TimeoutError(), OSError()])
-async def test_a_host_that_does_not_answer_is_unreachable(scene: Bench, error: Exception) -> None:
+async def test_host_that_does_not_respond_is_unreachable(scene: Bench, error: Exception) -> None:
     scene.github.on("GET /meta", error)
     with pytest.raises(Unreachable):
         await scene.client.get("/meta")
@@ -155,7 +155,7 @@ async def test_a_token_with_a_line_break_is_refused_and_not_shown(monkeypatch: p
     assert scene.github.seen == []
 
 
-async def test_the_end_of_the_api_version_is_announced_once(scene: Bench) -> None:
+async def test_api_version_sunset_is_logged_once(scene: Bench) -> None:
     scene.github.on("GET /meta", reply({}, sunset="Fri, 10 Mar 2028 00:00:00 GMT"))
     with structlog.testing.capture_logs() as logged:
         await scene.client.get("/meta")
@@ -205,7 +205,7 @@ async def test_a_write_is_never_sent_twice(scene: Bench, answer: Exception) -> N
     assert len(scene.github.seen) == 1
 
 
-async def test_a_write_whose_time_is_over_is_not_sent(scene: Bench) -> None:
+async def test_write_past_its_deadline_is_not_sent(scene: Bench) -> None:
     scene.github.on("PUT /x", reply(None, 204))
     results = await asyncio.gather(*(scene.client.send("PUT", "/x", {}) for _ in range(12)), return_exceptions=True)
     late = [error for error in results if isinstance(error, Transient)]
@@ -230,7 +230,7 @@ async def test_a_write_with_a_refused_token_fetches_a_new_one_for_the_next(tmp_p
     assert [seen.token for seen in scene.github.seen] == ["ghp_old", "ghp_new"]
 
 
-async def test_a_write_with_a_token_that_stays_refused_asks_a_person(scene: Bench) -> None:
+async def test_write_with_a_token_that_stays_rejected_raises_unauthorised(scene: Bench) -> None:
     scene.github.on("PUT /x", reply({"message": "Bad credentials"}, 401))
     with pytest.raises(Unauthorised):
         await scene.client.send("PUT", "/x", {})

@@ -51,7 +51,7 @@ def test_pools_of_other_connections_cost_nothing_here() -> None:
     assert costs[0].free == 59
 
 
-def test_a_status_page_that_is_off_is_not_asked() -> None:
+def test_disabled_status_page_is_not_requested() -> None:
     assert hourly_of_page(StatusPageAccess(url="")) is None
     assert hourly_of_page(StatusPageAccess(poll=40)) == Cost(Kind.STATUS_PAGE, 90, 0)
 

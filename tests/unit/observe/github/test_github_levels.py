@@ -55,7 +55,7 @@ async def test_an_enterprises_groups_list_organizations(url: str, prefix: str) -
     assert seen.version == ("3.19.1" if prefix else "")
 
 
-async def test_half_a_list_of_organizations_is_no_list() -> None:
+async def test_partial_list_of_organizations_is_discarded() -> None:
     scene = connected("https://github.com/enterprises/corp")
     scene.github.on(f"GET {ENTERPRISE}", tagged(groups(group(2, "eu"))))
     scene.github.on(f"GET {ENTERPRISE}/2/organizations", reply({"total_count": 3, "organizations": []}))
@@ -91,7 +91,7 @@ async def test_an_enterprises_sentinels_are_named_with_their_organization() -> N
     assert seen.queue["arc-linux"].count == 0
 
 
-async def test_a_token_that_may_not_see_the_enterprise_is_our_fault() -> None:
+async def test_token_without_access_to_the_enterprise_is_a_local_problem() -> None:
     scene = connected("https://github.com/enterprises/corp")
     scene.github.on(f"GET {ENTERPRISE}", reply({"message": "Not Found"}, 404))
     seen = await scene.probe(pool("eu")).poll()
@@ -120,7 +120,7 @@ async def test_runners_of_a_repository_have_no_group(pools: tuple[Pool, ...]) ->
     assert (await scene.probe(*pools).poll()).runners == {}
 
 
-async def test_a_repository_that_fails_leaves_no_gap_for_groups_it_does_not_have() -> None:
+async def test_failing_repository_has_a_gap_for_runners_but_not_for_groups() -> None:
     scene = connected("https://github.com/acme/web")
     scene.github.on("GET /repos/acme/web/actions/runners", reply({}, 503))
     seen = await scene.probe(pool("default")).poll()
@@ -140,7 +140,7 @@ async def test_a_repository_that_fails_leaves_no_gap_for_groups_it_does_not_have
         ("https://acme.ghe.com/enterprises/corp", "https://api.acme.ghe.com/enterprises/corp/actions/runner-groups"),
     ],
 )
-async def test_each_host_is_asked_where_its_api_is(url: str, api: str) -> None:
+async def test_each_kind_of_host_uses_its_own_api_url(url: str, api: str) -> None:
     scene = connected(url)
     await scene.probe(pool("eu")).poll()
     seen = scene.github.seen[0]
@@ -160,7 +160,7 @@ async def test_each_host_is_asked_where_its_api_is(url: str, api: str) -> None:
         ("3.99999", None, ""),
     ],
 )
-def test_what_is_known_of_a_version(version: str, known: tuple[int, int] | None, note: str) -> None:
+def test_server_version_is_parsed_and_gets_its_note(version: str, known: tuple[int, int] | None, note: str) -> None:
     assert (parsed(version), note_on(version)) == (known, note)
 
 

@@ -17,7 +17,7 @@ async def test_the_budget_comes_from_the_newest_response(scene: Bench) -> None:
     assert (budget.limit, budget.remaining, budget.reset_at) == (5000, 4321, 1_790_001_800)
 
 
-async def test_a_budget_of_another_resource_is_not_ours(scene: Bench) -> None:
+async def test_budget_of_another_resource_is_ignored(scene: Bench) -> None:
     other = LIMITS | {"x_ratelimit_resource": "actions_runner_registration"}
     scene.github.on("GET /meta", reply({}, x_ratelimit_remaining="1", **other))
     await scene.client.get("/meta")
@@ -91,7 +91,7 @@ async def test_a_spent_hourly_limit_stops_both_lanes(scene: Bench) -> None:
     await scene.client.send("PUT", "/x", {})
 
 
-async def test_a_limit_without_a_time_is_waited_out_longer_each_time(scene: Bench) -> None:
+async def test_limit_without_a_retry_time_backs_off_longer_each_time(scene: Bench) -> None:
     scene.github.on("GET /meta", *[reply(SECONDARY, 429)] * 6, reply({}), reply(SECONDARY, 429))
     waits = []
     for _ in range(6):
@@ -106,7 +106,7 @@ async def test_a_limit_without_a_time_is_waited_out_longer_each_time(scene: Benc
     assert caught.value.retry_after == 60
 
 
-async def test_refusals_of_requests_that_were_under_way_together_count_once(scene: Bench) -> None:
+async def test_refusals_of_concurrent_requests_count_once(scene: Bench) -> None:
     scene.github.on("GET /meta", reply(SECONDARY, 429))
     refused = await asyncio.gather(*(scene.client.get("/meta") for _ in range(4)), return_exceptions=True)
     assert len(scene.github.seen) == 4

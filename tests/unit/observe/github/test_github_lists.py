@@ -23,7 +23,7 @@ async def read_repositories(scene: Bench, *, fresh: bool = False) -> tuple[Repos
 # Conditional requests
 
 
-async def test_an_unchanged_answer_is_asked_for_conditionally_and_comes_from_memory(scene: Bench) -> None:
+async def test_unchanged_response_is_requested_conditionally_and_served_from_the_cache(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(2, "eu"))))
     first = await scene.client.get(GROUPS)
     second = await scene.client.get(GROUPS)
@@ -35,14 +35,14 @@ async def test_an_unchanged_answer_is_asked_for_conditionally_and_comes_from_mem
     assert scene.client.counters.last_success_at == scene.clock.at
 
 
-async def test_a_changed_answer_replaces_what_was_kept(scene: Bench) -> None:
+async def test_changed_response_replaces_the_cached_one(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups()), tagged(groups(group(2, "eu"))))
     await scene.client.get(GROUPS)
     assert (await scene.client.get(GROUPS)).data["total_count"] == 1
     assert (await scene.client.get(GROUPS)).from_cache
 
 
-async def test_a_fresh_read_goes_past_what_is_kept(scene: Bench) -> None:
+async def test_fresh_read_bypasses_the_cache(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups()))
     await scene.client.get(GROUPS)
     answer = await scene.client.get(GROUPS, fresh=True)
@@ -50,7 +50,7 @@ async def test_a_fresh_read_goes_past_what_is_kept(scene: Bench) -> None:
     assert "if-none-match" not in scene.github.seen[1].headers
 
 
-async def test_different_parameters_are_different_answers(scene: Bench) -> None:
+async def test_different_parameters_are_cached_separately(scene: Bench) -> None:
     scene.github.on("GET /runs", lambda request: tagged({"status": request.query_params["status"]})(request))
     await scene.client.get("/runs", {"status": "queued"})
     answer = await scene.client.get("/runs", {"status": "in_progress"})
@@ -71,7 +71,7 @@ async def test_a_new_token_drops_every_etag_of_the_old_one(tmp_path: Path, monke
     assert ["if-none-match" in seen.headers for seen in scene.github.seen] == [False, False, True]
 
 
-async def test_what_is_kept_is_bounded(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cache_size_is_bounded(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(responses, "CACHE_ENTRIES", 2)
     for name in "abc":
         scene.github.on(f"GET /{name}", tagged({"name": name}))
@@ -94,7 +94,7 @@ async def test_list_is_read_completely(scene: Bench, count: int, *, linked: bool
 
 
 async def test_a_long_header_without_a_next_page_ends_the_list(scene: Bench) -> None:
-    """Searching it must take linear time, or the event loop stands still for minutes."""
+    """Searching the header must take linear time, or the event loop blocks for minutes."""
     body = {"total_count": 1, "repositories": repositories(7)}
     scene.github.on(f"GET {REPOSITORIES}", reply(body, link="<a>;" * 25_000))
     assert [item.id for item in await read_repositories(scene)] == [7]
@@ -110,7 +110,7 @@ async def test_a_page_that_fails_fails_the_list(scene: Bench, *, linked: bool) -
 
 
 @pytest.mark.parametrize("linked", [True, False])
-async def test_a_list_that_ends_too_early_is_no_list(scene: Bench, *, linked: bool) -> None:
+async def test_truncated_list_is_an_error(scene: Bench, *, linked: bool) -> None:
     scene.github.on(f"GET {REPOSITORIES}", paged("repositories", repositories(*range(150)), linked=linked, total=160))
     with pytest.raises(Transient, match="only 150 of 160 repositories") as caught:
         await read_repositories(scene)
@@ -134,8 +134,8 @@ async def test_an_item_that_slid_to_the_next_page_counts_once(scene: Bench) -> N
     assert [item.id for item in await read_repositories(scene)] == [1, 2, 3]
 
 
-async def test_what_a_write_is_based_on_did_not_change_from_page_to_page(scene: Bench) -> None:
-    """One that is taken out of the first page draws another one over from the second, which nobody then sees."""
+async def test_fresh_list_that_changes_between_pages_is_an_error(scene: Bench) -> None:
+    """Removing an item from the first page shifts one over from the second page, and that item is never read."""
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     scene.github.on(
         f"GET {REPOSITORIES}",
@@ -146,7 +146,7 @@ async def test_what_a_write_is_based_on_did_not_change_from_page_to_page(scene: 
         await read_repositories(scene, fresh=True)
 
 
-async def test_pages_are_remembered_one_by_one(scene: Bench) -> None:
+async def test_pages_are_cached_individually(scene: Bench) -> None:
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     first = tagged({"total_count": 2, "repositories": repositories(1)}, link=following)
     second = tagged({"total_count": 2, "repositories": repositories(2)}, link='<https://x>; rel="first"')
@@ -157,7 +157,7 @@ async def test_pages_are_remembered_one_by_one(scene: Bench) -> None:
     assert scene.client.counters.not_modified == 2
 
 
-async def test_a_next_page_on_another_host_is_never_asked(scene: Bench) -> None:
+async def test_next_page_on_another_host_is_never_requested(scene: Bench) -> None:
     elsewhere = '<https://evil.example.test/repositories?page=2>; rel="next"'
     scene.github.on(f"GET {REPOSITORIES}", reply({"total_count": 2, "repositories": repositories(1)}, link=elsewhere))
     with pytest.raises(Permanent, match="evil"):
@@ -165,7 +165,7 @@ async def test_a_next_page_on_another_host_is_never_asked(scene: Bench) -> None:
     assert len(scene.github.seen) == 1
 
 
-async def test_pages_without_end_are_given_up(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_endless_pagination_is_aborted(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_module, "MAX_PAGES", 3)
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     scene.github.on(f"GET {REPOSITORIES}", reply({"repositories": repositories(1)}, link=following))

@@ -24,6 +24,8 @@ RUNNERS = "organization_self_hosted_runners"
         ({"variables": True}, True, {RUNNERS: "read", "organization_actions_variables": "write"}),
     ],
 )
-def test_what_must_have_been_given(asked: dict[str, Any], switching: bool, given: dict[str, str]) -> None:
+def test_needed_permissions_follow_from_the_enabled_features(
+    asked: dict[str, Any], switching: bool, given: dict[str, str]
+) -> None:
     access = GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_env="T", **asked)
     assert needed(access, switching=switching) == given

@@ -68,7 +68,7 @@ def by_status(queued: dict[str, object], in_progress: dict[str, object]) -> Answ
     return lambda request: tagged(both.get(request.query_params["status"], runs()))(request)
 
 
-async def test_a_poll_brings_groups_access_lists_and_runners_home(scene: Bench) -> None:
+async def test_poll_returns_groups_access_lists_and_runners(scene: Bench) -> None:
     eu = group(2, "eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["w"])
     payload = groups(group(1, "Default", "all", default=True), eu, group(3, "us", "private"), group(4, "unused"))
     limits = {"x_ratelimit_limit": "5000", "x_ratelimit_remaining": "4999", "x_ratelimit_reset": "1790001800"}
@@ -102,7 +102,7 @@ async def test_a_poll_brings_groups_access_lists_and_runners_home(scene: Bench) 
     await probe.close()
 
 
-async def test_pools_of_other_connections_are_none_of_its_business(scene: Bench) -> None:
+async def test_pools_of_other_connections_are_ignored(scene: Bench) -> None:
     script(scene, "eu")
     other = pool("eu")
     object.__setattr__(other, "connection", "elsewhere")
@@ -113,7 +113,7 @@ async def test_pools_of_other_connections_are_none_of_its_business(scene: Bench)
     assert len(scene.github.seen) == 1
 
 
-async def test_at_rest_every_answer_is_free(scene: Bench) -> None:
+async def test_idle_poll_costs_no_rate_limit(scene: Bench) -> None:
     script(scene, "eu", "us")
     probe = scene.probe(pool("eu", "us"))
     first = await probe.poll()
@@ -136,7 +136,7 @@ async def test_fifty_groups_at_rest_cost_less_than_a_hundred_requests(scene: Ben
     assert scene.client.counters.counted == 52
 
 
-async def test_an_access_list_is_never_older_than_what_counts_as_fresh(scene: Bench) -> None:
+async def test_access_list_is_never_older_than_the_freshness_limit(scene: Bench) -> None:
     script(scene, "eu")
     probe = scene.probe(pool("eu"), timing=Timing(poll=15, freshness=45))
     for _ in range(9):
@@ -157,7 +157,7 @@ async def test_after_a_write_of_ours_access_lists_are_read_at_once(scene: Bench)
     assert len(scene.github.asked(f"GET {GROUPS}/2/repositories")) == 2
 
 
-async def test_an_access_list_that_fails_is_a_gap_and_not_yesterdays_list(scene: Bench) -> None:
+async def test_failed_access_list_is_a_gap_instead_of_stale_data(scene: Bench) -> None:
     script(scene, "eu", "us")
     probe = scene.probe(pool("eu", "us"))
     await probe.poll()
@@ -173,7 +173,7 @@ async def test_an_access_list_that_fails_is_a_gap_and_not_yesterdays_list(scene:
     assert gap.reason.startswith("runner group eu: ")
 
 
-async def test_half_the_runners_are_no_runners(scene: Bench) -> None:
+async def test_runners_are_unknown_if_one_group_fails(scene: Bench) -> None:
     script(scene, "eu", "us")
     scene.github.on(f"GET {GROUPS}/3/runners", reply(b"<html>", 502))
     seen = await scene.probe(pool("eu", "us")).poll()
@@ -182,7 +182,7 @@ async def test_half_the_runners_are_no_runners(scene: Bench) -> None:
     assert [(gap.part, gap.cause) for gap in seen.gaps] == [("runners", UnknownCause.SERVER_ERROR)]
 
 
-async def test_a_group_that_is_gone_is_simply_not_there(scene: Bench) -> None:
+async def test_deleted_group_is_absent(scene: Bench) -> None:
     script(scene, "eu")
     seen = await scene.probe(pool("eu", "gone")).poll()
     assert seen.groups is not None
@@ -191,7 +191,7 @@ async def test_a_group_that_is_gone_is_simply_not_there(scene: Bench) -> None:
     assert seen.gaps == ()
 
 
-async def test_a_group_is_found_however_its_name_is_spelt(scene: Bench) -> None:
+async def test_group_name_is_matched_ignoring_case(scene: Bench) -> None:
     script(scene, "EU")
     seen = await scene.probe(pool("eu")).poll()
     assert set(seen.runners or ()) == {"EU"}
@@ -290,7 +290,7 @@ async def test_many_groups_are_served_by_one_list_of_runners(scene: Bench) -> No
     ],
     ids=["hidden", "without groups", "dear"],
 )
-async def test_where_one_list_is_of_no_use_each_group_is_asked(scene: Bench, answer: Answer) -> None:
+async def test_groups_are_read_one_by_one_if_the_combined_runner_list_is_unusable(scene: Bench, answer: Answer) -> None:
     names = many(scene)
     scene.github.on("GET /orgs/acme/actions/runners", answer)
     probe = scene.probe(pool(*names))
@@ -393,7 +393,7 @@ async def test_long_queue_reads_the_oldest_runs() -> None:
     assert [one.query["status"] for one in scene.github.asked(RUNS)].count("queued") == 2
 
 
-async def test_half_a_queue_is_no_queue() -> None:
+async def test_queue_is_unknown_if_one_repository_cannot_be_read() -> None:
     scene = bench(sentinels=("web", "hidden"))
     script(scene, "eu")
     scene.github.on(RUNS, by_status(runs(), runs()))

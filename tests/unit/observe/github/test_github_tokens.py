@@ -29,7 +29,7 @@ async def test_a_token_file_is_read_again_when_it_changes(tmp_path: Path, monkey
 
 
 @pytest.mark.parametrize("text", ["", "  \n", "two words", "tab\there", "non-ascii-é", "“ghp_1”"])
-async def test_a_file_without_a_token_is_our_fault(tmp_path: Path, text: str) -> None:
+async def test_file_without_a_token_is_a_local_problem(tmp_path: Path, text: str) -> None:
     path = tmp_path / "token"
     path.write_text(text)
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
@@ -38,7 +38,7 @@ async def test_a_file_without_a_token_is_our_fault(tmp_path: Path, text: str) ->
     assert str(path) in str(caught.value)
 
 
-async def test_a_file_of_bytes_that_are_no_text_is_our_fault(tmp_path: Path) -> None:
+async def test_binary_token_file_is_a_local_problem(tmp_path: Path) -> None:
     path = tmp_path / "token"
     path.write_bytes(b"\xff\xfe\x00")
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
@@ -46,7 +46,7 @@ async def test_a_file_of_bytes_that_are_no_text_is_our_fault(tmp_path: Path) -> 
         await scene.client.get("/meta")
 
 
-async def test_a_missing_token_file_is_our_fault(tmp_path: Path) -> None:
+async def test_missing_token_file_is_a_local_problem(tmp_path: Path) -> None:
     path = tmp_path / "absent"
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
     with pytest.raises(Unauthorised, match=r"can't read token file .*: No such file"):
@@ -56,7 +56,7 @@ async def test_a_missing_token_file_is_our_fault(tmp_path: Path) -> None:
     await scene.client.get("/meta")
 
 
-async def test_an_unset_variable_is_our_fault(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unset_variable_is_a_local_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("ARC_TEST_TOKEN")
     with pytest.raises(Unauthorised, match="ARC_TEST_TOKEN has no valid token"):
         await bench().client.get("/meta")
@@ -73,7 +73,7 @@ async def test_an_unset_variable_is_our_fault(monkeypatch: pytest.MonkeyPatch) -
         ("\u201cghp_1\u201d", "a left double quotation mark|a right double quotation mark"),
     ],
 )
-async def test_what_is_in_the_way_of_a_token_is_named_without_it(tmp_path: Path, text: str, why: str) -> None:
+async def test_invalid_token_file_error_gives_the_reason_without_the_token(tmp_path: Path, text: str, why: str) -> None:
     path = tmp_path / "token"
     path.write_text(text)
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
@@ -134,7 +134,7 @@ async def test_the_login_of_gh_is_used_for_its_own_host(
         ("https://github.com/acme", {"variables": True}, None, None),
     ],
 )  # fmt: skip
-def test_a_token_is_asked_for_with_no_more_than_its_use_needs(
+def test_token_is_requested_with_minimal_permissions(
     url: str, more: dict[str, bool], read: object, write: object
 ) -> None:
     access = GitHubAccess("main", GitHubUrl.parse(url), token_env="T", **more)  # type: ignore[arg-type]

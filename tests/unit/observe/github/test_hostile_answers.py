@@ -42,7 +42,7 @@ PARTS = {
 
 
 def odd(path: str, answer: Answer) -> RestProbe:
-    """A probe of a GitHub that answers well but for this path."""
+    """A probe of a GitHub that responds correctly except on this path."""
     scene = bench(sentinels=("web",))
     for where, body in WHOLE.items():
         scene.github.on(f"GET {where}", reply(body))
@@ -51,7 +51,7 @@ def odd(path: str, answer: Answer) -> RestProbe:
 
 
 def sane(seen: GitHubObservation) -> None:
-    """What holds of every observation, whatever was answered."""
+    """Assert the invariants of every observation, whatever the response was."""
     lines = [seen.signal.detail, *(gap.reason for gap in seen.gaps)]
     assert all(line.isprintable() and TOKEN not in line and len(line) < 1000 for line in lines)
     missing = {gap.part for gap in seen.gaps}
@@ -88,7 +88,7 @@ HTML = b"<!DOCTYPE html><html><head><title>Unicorn! &middot; GitHub</title></hea
     ],
 )
 @pytest.mark.parametrize("path", [GROUPS, *PARTS])
-async def test_an_answer_that_is_none_leaves_a_gap_and_nothing_else(path: str, body: bytes) -> None:
+async def test_invalid_response_only_leaves_a_gap(path: str, body: bytes) -> None:
     seen = await odd(path, reply(body)).poll()
     sane(seen)
     if path == GROUPS:
@@ -106,7 +106,7 @@ async def test_a_redirect_to_another_host_is_not_followed(path: str) -> None:
     assert "302" in (seen.signal.detail if path == GROUPS else seen.gaps[0].reason)
 
 
-async def test_names_are_shown_as_print() -> None:
+async def test_names_in_a_gap_are_printable_and_bounded() -> None:
     payload = groups(group(2, "eu"), group(3, "\x1b[31mred\u202e\n" + "x" * 5000, "brand-new"))
     seen = await odd(GROUPS, reply(payload)).poll()
     assert seen.groups is not None
@@ -128,7 +128,7 @@ def _spots(value: Any, at: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
 
 @st.composite
 def spoilt(draw: st.DrawFn) -> tuple[str, bytes]:
-    """One path, and its answer with one value put in the place of another, or one left out."""
+    """One path, and its response with one value replaced or omitted."""
     path = draw(st.sampled_from(sorted(WHOLE)))
     body = json.loads(json.dumps(WHOLE[path]))
     *way, last = draw(st.sampled_from(_spots(body)[1:]))
@@ -144,12 +144,12 @@ def spoilt(draw: st.DrawFn) -> tuple[str, bytes]:
 
 @given(spoilt())
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
-async def test_no_spoilt_answer_breaks_a_poll(case: tuple[str, bytes]) -> None:
+async def test_corrupted_response_does_not_crash_a_poll(case: tuple[str, bytes]) -> None:
     path, body = case
     sane(await odd(path, reply(body)).poll())
 
 
 @given(path=st.sampled_from(sorted(WHOLE)), body=st.binary(max_size=60), status=st.sampled_from([200, 206, 400, 500]))
 @settings(max_examples=30, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
-async def test_no_bytes_break_a_poll(path: str, body: bytes, status: int) -> None:
+async def test_arbitrary_bytes_do_not_crash_a_poll(path: str, body: bytes, status: int) -> None:
     sane(await odd(path, reply(body, status)).poll())

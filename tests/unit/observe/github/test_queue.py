@@ -23,11 +23,11 @@ RUNS = "/repos/acme/web/actions/runs"
 
 
 class Repository:
-    """Runs in progress, numbered from the oldest on, whose jobs' steps go on: no answer about them is ever the same.
+    """Runs in progress, numbered from the oldest, whose steps keep advancing, so every response about them differs.
 
     Args:
         running: how many runs.
-        waiting: numbers of those that have a second job, which has waited since ``START``.
+        waiting: numbers of the runs that have a second job, queued since ``START``.
         limit: requests an hour, None for no limit.
     """
 
@@ -77,7 +77,7 @@ class Repository:
 
     @property
     def opened(self) -> int:
-        """How often jobs of a run were asked for."""
+        """Return how often a run's jobs were requested."""
         return sum(one.path.endswith("/jobs") for one in self.scene.github.seen)
 
 
@@ -111,7 +111,7 @@ async def test_the_queue_is_empty_only_if_every_run_was_read() -> None:
     assert (seen.queue["arc-linux"].count, seen.gaps) == (0, ())
 
 
-async def test_a_label_that_was_not_found_is_unknown_beside_one_that_was() -> None:
+async def test_label_without_jobs_in_a_partly_read_queue_is_unknown() -> None:
     busy = Repository(running=45, waiting=[45])
     seen = await busy.scene.probe(pool("eu"), pool("eu", name="big", scale_set="arc-big")).poll()
     assert seen.queue is not None
@@ -120,7 +120,7 @@ async def test_a_label_that_was_not_found_is_unknown_beside_one_that_was() -> No
 
 
 @pytest.mark.parametrize(("skew", "by"), [(1.0, 0.0), (360.0, 360.0)])
-async def test_how_long_a_job_has_waited_is_counted_by_our_clock(skew: float, by: float) -> None:
+async def test_queue_time_is_measured_by_our_clock(skew: float, by: float) -> None:
     busy = Repository(running=1, waiting=[1])
     busy.scene.github.skew = skew
     seen = await busy.scene.probe(pool("eu")).poll()
@@ -129,7 +129,7 @@ async def test_how_long_a_job_has_waited_is_counted_by_our_clock(skew: float, by
 
 
 @pytest.mark.parametrize("status", ["waiting", "pending", "requested"])
-async def test_a_job_that_waits_beside_one_without_approval_is_found(status: str) -> None:
+async def test_queued_job_next_to_one_that_awaits_approval_is_found(status: str) -> None:
     """Its run has the status of the other one."""
     busy = Repository(running=0)
     job = {"id": 1, "status": "queued", "labels": ["arc-linux"], "created_at": stamp(START - 7200)}
@@ -147,7 +147,7 @@ async def test_a_job_that_waits_beside_one_without_approval_is_found(status: str
         assert seen.queue is not None
         assert (seen.queue["arc-linux"].count, seen.queue["arc-linux"].oldest_at) == (1, START)
         busy.clock.at += POLL
-    # It may have been approved just now. Once it is seen to wait, it waits on.
+    # It may have been approved just now. Once it is seen queued, its queue time keeps counting.
 
 
 @pytest.mark.parametrize(
@@ -162,8 +162,8 @@ async def test_a_job_that_waits_beside_one_without_approval_is_found(status: str
         (-50, None, 0, -50),
     ],
 )
-async def test_a_job_has_waited_since_its_run_changed_last(created, changed, running, since) -> None:
-    """After an approval of two hours its run has just changed; after a restart of ours it has not."""
+async def test_queue_time_counts_from_the_last_change_of_the_run(created, changed, running, since) -> None:
+    """After a two-hour wait for approval its run has just changed; after a daemon restart it has not."""
     busy = Repository(running=0)
     run = {"id": 7, "created_at": stamp(START - 9000)}
     run |= {} if changed is None else {"updated_at": stamp(START + changed)}
@@ -235,14 +235,14 @@ async def test_a_busy_repository_leaves_the_hourly_limit_to_everything_else() ->
     assert 0.7 * MONITORING * limit < limit - busy.left <= MONITORING * limit + SAVED
 
 
-async def test_without_room_the_queue_is_the_first_to_be_given_up() -> None:
+async def test_queue_is_dropped_first_when_the_budget_is_low() -> None:
     busy = Repository(running=20, waiting=[1], limit=1000)
     probe = busy.scene.probe(pool("eu"))
     first = await probe.poll()
     assert first.queue is not None
     oldest = first.queue["arc-linux"].oldest_at
     assert oldest is not None
-    busy.left = 130  # Somebody else has spent the rest.
+    busy.left = 130  # Another process has used the rest.
     busy.clock.at += POLL
     await probe.poll()
     opened = busy.opened
@@ -250,7 +250,7 @@ async def test_without_room_the_queue_is_the_first_to_be_given_up() -> None:
     held = await probe.poll()
     assert (busy.opened, held.gaps) == (opened, ())
     assert held.queue is not None
-    assert held.queue["arc-linux"].oldest_at == oldest + 2 * POLL  # What was not seen to wait on is not said to have.
+    assert held.queue["arc-linux"].oldest_at == oldest + 2 * POLL  # Queue time that was not observed is not counted.
     busy.clock.at += HELD_FOR  # Then a few runs are opened, the one with the waiting job first.
     some = await probe.poll()
     assert (busy.opened - opened, some.queue is not None) == (15, True)
@@ -266,7 +266,7 @@ async def test_without_room_the_queue_is_the_first_to_be_given_up() -> None:
     assert seen.queue is not None
 
 
-async def test_a_job_that_waited_in_a_run_that_is_not_opened_again_may_still_wait() -> None:
+async def test_queued_job_of_a_run_that_is_not_read_again_may_still_be_queued() -> None:
     busy = Repository(running=20, waiting=range(1, 21), limit=1000)
     probe = busy.scene.probe(pool("eu"), pool("eu", name="big", scale_set="arc-big"))
     for number in busy.waiting:  # Nothing changes any more, so that looking again costs nothing; one job is for "big".
@@ -278,7 +278,7 @@ async def test_a_job_that_waited_in_a_run_that_is_not_opened_again_may_still_wai
         assert seen.queue is not None
         assert {label: jobs.count for label, jobs in seen.queue.items()} == {"arc-linux": 19, "arc-big": 1}
         busy.clock.at += POLL
-    busy.left = 120  # Somebody else has spent the rest: there is room for some of the runs only.
+    busy.left = 120  # Another process has used the rest: the budget covers only some of the runs.
     await probe.poll()
     busy.clock.at += POLL
     seen = await probe.poll()

@@ -60,8 +60,8 @@ async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(sce
     assert "The jobs of 30 more runs were not checked." in seen.unknown
 
 
-async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(scene: Bench) -> None:
-    """It lists the newest thousand of a search, and counts them all."""
+async def test_oldest_runs_are_found_beyond_githubs_list_limit(scene: Bench) -> None:
+    """GitHub lists the newest thousand results of a search, but counts them all."""
     began = datetime(2026, 1, 1, tzinfo=UTC)
     runs = [
         {"id": number, "status": "queued", "created_at": (began + timedelta(seconds=number)).isoformat()}

@@ -69,7 +69,7 @@ async def test_each_version_is_asked_for_once_a_day(monkeypatch: pytest.MonkeyPa
     await scene.probe.close()
 
 
-async def test_an_enterprise_server_has_no_answer_and_is_asked_once_a_day(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_enterprise_server_without_the_endpoint_is_asked_once_a_day(monkeypatch: pytest.MonkeyPatch) -> None:
     scene = Scene("https://github.example/acme", monkeypatch)
     for _ in range(3):
         assert await scene.ends(OLD) == {OLD: None}
@@ -78,7 +78,7 @@ async def test_an_enterprise_server_has_no_answer_and_is_asked_once_a_day(monkey
     await scene.probe.close()
 
 
-async def test_an_error_keeps_what_is_known_and_is_tried_again_after_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_error_keeps_known_dates_and_is_retried_after_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
     scene = Scene("https://github.com/acme", monkeypatch)
     known = await scene.ends(OLD)
     scene.clock.advance(DAY)
@@ -90,7 +90,7 @@ async def test_an_error_keeps_what_is_known_and_is_tried_again_after_a_minute(mo
     await scene.probe.close()
 
 
-async def test_an_answer_from_before_a_refusal_is_renewed(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cached_end_date_is_renewed_after_github_refuses_the_version(monkeypatch: pytest.MonkeyPatch) -> None:
     scene = Scene("https://github.com/acme", monkeypatch)
     assert await scene.ends(NEW) == {NEW: VersionEnd()}
     scene.clock.advance(600)

@@ -29,10 +29,10 @@ from monitor.observe.github.actions_service import GROUP_KEPT, REFRESH_AHEAD, RE
 
 pytestmark = pytest.mark.anyio
 
-# Finding the way in
+# Signing in
 
 
-async def test_the_way_in_is_asked_for_once_as_arcs_client_asks() -> None:
+async def test_sign_in_happens_once_and_matches_arcs_client() -> None:
     scene = ready()
     service = scene.client.service
     assert await asyncio.gather(*(service.scale_set(7) for _ in range(5))) == [EXPECTED] * 5
@@ -53,7 +53,7 @@ async def test_sign_in_costs_two_requests_of_the_hourly_limit_and_the_service_no
     assert (scene.client.counters.requests, scene.client.counters.mutations) == (2, 0)
 
 
-async def test_a_new_token_is_fetched_a_minute_before_the_old_one_ends() -> None:
+async def test_new_token_is_fetched_a_minute_before_the_old_one_expires() -> None:
     scene = ready()
     await scene.client.service.scale_set(7)
     scene.clock.at += 3600.0 - REFRESH_AHEAD - 2.0
@@ -64,7 +64,7 @@ async def test_a_new_token_is_fetched_a_minute_before_the_old_one_ends() -> None
     assert len(scene.github.asked(REGISTER)) == 2
 
 
-async def test_the_end_is_reckoned_by_githubs_clock() -> None:
+async def test_token_expiry_uses_githubs_clock() -> None:
     scene = ready()
     scene.github.skew = 7200.0
     await scene.client.service.scale_set(7)
@@ -92,7 +92,7 @@ async def test_a_refused_token_is_renewed_once_for_all_requests() -> None:
     assert len(scene.github.asked(REGISTER)) == 2
 
 
-async def test_a_token_that_stays_refused_is_our_fault() -> None:
+async def test_token_that_stays_rejected_is_a_local_problem() -> None:
     scene = ready()
     scene.github.on(ONE, failed(401, "UnauthorizedException", "no entry"))
     with pytest.raises(Unauthorised, match="UnauthorizedException: no entry"):
@@ -115,7 +115,7 @@ async def test_missing_permission_is_named() -> None:
         await scene.client.service.scale_set(7)
 
 
-async def test_a_way_in_that_is_refused_is_not_asked_for_again_and_again() -> None:
+async def test_refused_sign_in_is_not_retried_repeatedly() -> None:
     scene = ready()
     ticket = scene.github.scripts[TICKET]
     scene.github.on(TICKET, reply({"message": "Resource not accessible by integration"}, 403))
@@ -132,7 +132,7 @@ async def test_a_way_in_that_is_refused_is_not_asked_for_again_and_again() -> No
     assert await service.scale_set(7) == EXPECTED
 
 
-async def test_a_way_in_that_was_refused_is_asked_for_after_a_while() -> None:
+async def test_refused_sign_in_is_retried_after_a_while() -> None:
     scene = ready()
     ticket = scene.github.scripts[TICKET]
     scene.github.on(TICKET, reply({}, 503), *ticket)
@@ -142,7 +142,7 @@ async def test_a_way_in_that_was_refused_is_asked_for_after_a_while() -> None:
     assert await scene.client.service.scale_set(7) == EXPECTED
 
 
-async def test_a_budget_of_its_own_that_is_spent_stops_nothing_else() -> None:
+async def test_exhausted_registration_budget_does_not_block_other_requests() -> None:
     scene = ready()
     spent = {"x_ratelimit_resource": "actions_runner_registration", "x_ratelimit_remaining": "0",
              "x_ratelimit_limit": "10000", "x_ratelimit_reset": str(int(scene.clock.at) + 3000)}  # fmt: skip
@@ -177,7 +177,7 @@ async def test_token_without_expiry_is_rejected(issued: str) -> None:
         ("http://127.0.0.1:9/acme", "http://other.example/tenant/123"),
     ],
 )
-async def test_a_place_that_no_token_may_be_sent_to(api: str, place: str) -> None:
+async def test_token_is_not_sent_to_an_unsafe_service_url(api: str, place: str) -> None:
     scene = ready(url=api, place=place)
     with pytest.raises(Permanent, match="refusing to send a token") as caught:
         await scene.client.service.scale_set(7)
@@ -193,7 +193,7 @@ async def test_a_place_that_no_token_may_be_sent_to(api: str, place: str) -> Non
         ("https://ghes.example/acme", "https://pipelines.ghes.example/tenant/123"),
     ],
 )
-async def test_a_place_that_is_as_safe_as_the_api(api: str, place: str) -> None:
+async def test_service_url_as_safe_as_the_api_is_accepted(api: str, place: str) -> None:
     assert await ready(url=api, place=place).client.service.scale_set(7) == EXPECTED
 
 
@@ -235,14 +235,14 @@ async def test_a_scale_set_that_does_not_exist_is_none() -> None:
 @pytest.mark.parametrize(
     "answer", [reply({"message": "Not Found"}, 404), reply(b"", 404), failed(404, "TenantNotFoundException")]
 )
-async def test_any_other_404_is_no_news_about_the_scale_set(answer: Answer) -> None:
+async def test_any_other_404_does_not_mean_that_the_scale_set_is_gone(answer: Answer) -> None:
     scene = ready()
     scene.github.on(ONE, answer)
     with pytest.raises(Unauthorised):
         await scene.client.service.scale_set(7)
 
 
-async def test_a_byte_order_mark_is_no_harm() -> None:
+async def test_byte_order_mark_is_ignored() -> None:
     scene = ready()
     body = ONE, reply(b'\xef\xbb\xbf{"id": 7, "name": "arc-linux", "runnerGroupId": 2}')
     scene.github.on(*body)
@@ -267,7 +267,7 @@ async def test_counters_that_are_left_out_are_unknown_and_not_zero() -> None:
         b'{"id": 7, "name": "arc-linux", "runnerGroupId": 2, "statistics": {"totalAssignedJobs": -1}}',
     ],
 )
-async def test_an_answer_that_makes_no_sense_is_unreadable(body: bytes) -> None:
+async def test_malformed_response_is_unreadable(body: bytes) -> None:
     scene = ready()
     scene.github.on(ONE, reply(body))
     with pytest.raises(Transient, match="invalid response") as caught:
@@ -303,7 +303,7 @@ async def test_a_list_that_is_not_one_clear_scale_set_is_unreadable(body: object
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_a_group_is_kept_for_a_while_unless_it_is_asked_for_afresh() -> None:
+async def test_group_is_cached_unless_a_fresh_read_is_requested() -> None:
     scene = ready()
     service, group = scene.client.service, ServiceGroup(2, "arc-eu")
     assert [await service.group("arc-eu"), await service.group("ARC-EU")] == [group, group]
@@ -328,7 +328,7 @@ async def test_a_group_is_kept_for_a_while_unless_it_is_asked_for_afresh() -> No
         (TimeoutError(), Unreachable, None),
     ],
 )
-async def test_what_each_answer_means(
+async def test_each_response_maps_to_its_error(
     answer: Answer | Exception, error: type[MonitorError], cause: UnknownCause | None
 ) -> None:
     scene = ready()
@@ -347,7 +347,7 @@ async def test_an_error_names_its_kind_and_both_ids() -> None:
     assert "400 InvalidRequestException: no such thing (request act-1 REQ:3)" in str(caught.value)
 
 
-async def test_a_retry_time_is_kept_except_for_a_fresh_read() -> None:
+async def test_retry_after_is_honoured_except_for_a_fresh_read() -> None:
     scene = ready()
     scene.github.on(ONE, reply({"message": "later"}, 429, retry_after="30"), reply(SET))
     service = scene.client.service
@@ -390,7 +390,7 @@ async def test_a_move_that_fails_is_not_tried_again(answer: Answer | Exception, 
     assert len(scene.github.asked(MOVE)) == 1
 
 
-async def test_a_move_with_a_token_that_had_ended_is_left_to_the_caller() -> None:
+async def test_move_with_an_expired_token_is_left_to_the_caller_to_retry() -> None:
     scene = ready()
     scene.github.on(MOVE, failed(401, "UnauthorizedException"), reply(SET))
     with pytest.raises(Transient, match="expired and has been renewed") as caught:
@@ -400,7 +400,7 @@ async def test_a_move_with_a_token_that_had_ended_is_left_to_the_caller() -> Non
     assert len(scene.github.asked(MOVE)) == 2
 
 
-async def test_moves_and_writes_of_the_rest_api_share_their_turns() -> None:
+async def test_moves_and_rest_writes_share_one_pacing() -> None:
     scene = ready()
     scene.github.on("PUT /x", reply(None, 204))
     await asyncio.gather(scene.client.send("PUT", "/x", {}), scene.client.service.move(7, 3))
@@ -408,7 +408,7 @@ async def test_moves_and_writes_of_the_rest_api_share_their_turns() -> None:
     assert move.at - put.at >= 1.0
 
 
-async def test_a_move_whose_time_is_over_is_not_sent() -> None:
+async def test_move_past_its_deadline_is_not_sent() -> None:
     scene = ready()
 
     def slow(request: object) -> object:

@@ -1,4 +1,4 @@
-"""What the client relies on, held by the simulated service and by answers in the shapes of ``actions/scaleset``."""
+"""The client's assumptions, tested on the simulated service and on responses in the shapes of ``actions/scaleset``."""
 
 import json
 from collections.abc import AsyncIterator, Callable

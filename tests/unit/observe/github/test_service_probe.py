@@ -65,7 +65,7 @@ async def test_service_is_read_again_after_our_own_move() -> None:
     assert len(scene.github.asked(ONE)) == 1
 
 
-async def test_it_asks_nothing_unless_it_is_asked_for() -> None:
+async def test_service_is_not_polled_unless_enabled() -> None:
     scene, probe = watching(on=False)
     seen = await probe.poll()
     assert (seen.service, seen.scale_sets, seen.gaps) == (None, None, ())
@@ -88,7 +88,7 @@ async def test_deleted_scale_set_is_searched_by_name_again() -> None:
     assert (await probe.poll()).scale_sets == (ScaleSetReading("arc-eu", "arc-linux", None),)
 
 
-async def test_a_group_that_the_service_does_not_know_holds_none() -> None:
+async def test_group_unknown_to_the_service_has_no_scale_set() -> None:
     scene, probe = watching()
     scene.github.on(PLACES, reply({"count": 0, "value": []}))
     assert (await probe.poll()).scale_sets == (ScaleSetReading("arc-eu", "arc-linux", None),)
@@ -139,7 +139,7 @@ async def test_a_failed_read_of_the_service_is_repeated_at_the_next_poll() -> No
     assert answers == [Answer.BAD, Answer.OK]
 
 
-async def test_one_that_can_not_be_read_loses_no_other() -> None:
+async def test_unreadable_scale_set_does_not_affect_the_others() -> None:
     scene, probe = watching(pool("arc-eu"), pool("arc-eu", name="gpu", scale_set="arc-gpu"))
     scene.github.on(SETS, reply({"count": 1, "value": [BODY]}), failed(500, "ServiceException"))
     seen = await probe.poll()

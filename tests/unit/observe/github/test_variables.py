@@ -1,4 +1,4 @@
-"""The variables that gates are, read from the simulated GitHub: their values, and where they are hidden."""
+"""Variables that act as gates, read from the simulated GitHub: their values, and where they are overridden."""
 
 from pathlib import Path
 
@@ -25,14 +25,14 @@ def shared(tmp_path: Path) -> Bench:
     return variable_of_organization(tmp_path)
 
 
-async def test_an_organisation_s_variable_has_a_visibility_and_a_repository_s_has_none(tmp_path: Path) -> None:
+async def test_only_an_organisation_variable_has_a_visibility(tmp_path: Path) -> None:
     of_organization = await reader(variable_of_organization(tmp_path)).read()
     assert of_organization == {"LINUX_RUNNER": Variable("LINUX_RUNNER", "linux-eu", Visibility.SELECTED, ())}
     of_repository = await reader(variable_of_repository(tmp_path), "acme/web").read()
     assert of_repository == {"LINUX_RUNNER": Variable("LINUX_RUNNER", "linux-eu", None, ())}
 
 
-async def test_a_repository_s_own_variable_hides_the_shared_one_even_on_its_second_page(shared: Bench) -> None:
+async def test_repository_variable_overrides_the_shared_one_even_on_its_second_page(shared: Bench) -> None:
     github = shared.world.github
     web, api, *_ = github.repositories_of(github.home)
     for number in range(40):
@@ -59,7 +59,7 @@ async def test_inaccessible_repository_keeps_the_value_and_leaves_overrides_unkn
     assert (found.value, found.hidden_in) == ("linux-eu", None)
 
 
-async def test_a_variable_that_is_not_there_can_not_be_read(shared: Bench) -> None:
+async def test_missing_variable_is_unreadable(shared: Bench) -> None:
     shared.world.github.home.variables.remove("LINUX_RUNNER")
     with pytest.raises(Unauthorised, match="LINUX_RUNNER"):
         await reader(shared).read()
@@ -72,7 +72,7 @@ async def test_a_visibility_that_is_not_known_is_unreadable(shared: Bench) -> No
         await reader(shared).read()
 
 
-async def test_a_connection_without_such_gates_asks_for_nothing(shared: Bench) -> None:
+async def test_connection_without_variable_gates_sends_no_request(shared: Bench) -> None:
     assert not VariableReader(
         shared.client, GitHubUrl.parse("https://github.example/acme"), (), (), shared.clock, 1.0
     ).on

@@ -26,7 +26,7 @@ JOB = "jobs:\n  build:\n    runs-on: "
         ("[" * 20_000, set()),
     ],
 )
-def test_groups_that_are_named(text: str, groups: set[str]) -> None:
+def test_named_groups_are_extracted(text: str, groups: set[str]) -> None:
     assert requested(text)[0] == groups
 
 
@@ -40,5 +40,5 @@ def test_groups_that_are_named(text: str, groups: set[str]) -> None:
         ('"${{ vars.RUNNER }}"', set()),
     ],
 )
-def test_labels_that_are_named(runs_on: str, labels: set[str]) -> None:
+def test_named_labels_are_extracted(runs_on: str, labels: set[str]) -> None:
     assert requested(JOB + runs_on)[1] == labels

@@ -1,4 +1,4 @@
-"""Fixtures of the Kubernetes transport: a desk to open transports at, and servers to open them to."""
+"""Fixtures of the Kubernetes transport: a ``desk`` that opens transports, and the servers that they connect to."""
 
 import asyncio
 from collections.abc import AsyncIterator

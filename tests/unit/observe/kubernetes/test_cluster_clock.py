@@ -16,7 +16,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def poll(ahead: float):
-    """Poll a cluster whose clock is ahead of ours by so many seconds."""
+    """Poll a cluster whose clock is ahead of ours by the given number of seconds."""
     clock, cluster = FakeClock(POLLED_AT), healthy()
     clock.at -= ahead
     date = {"date": formatdate(clock.at + ahead, usegmt=True)}

@@ -55,7 +55,7 @@ def test_certificate_expiry_is_read() -> None:
 
 @pytest.mark.anyio
 @pytest.mark.parametrize("ends", ["token", "token file", "certificate", "certificate file", "never"])
-async def test_what_a_kubeconfig_logs_in_with_is_asked(tmp_path: Path, ends: str) -> None:
+async def test_validity_is_read_from_the_kubeconfigs_credential(tmp_path: Path, ends: str) -> None:
     token = jwt.encode({"iat": YEARS.since, "exp": YEARS.until}, KEY)
     pem, key = certificate()
     for name, content in (("token", token.encode()), ("tls.crt", pem), ("tls.key", key)):
@@ -83,13 +83,13 @@ async def test_what_a_kubeconfig_logs_in_with_is_asked(tmp_path: Path, ends: str
     assert endpoint.validity == (None if ends == "never" else YEARS)
 
 
-def test_it_ends_soon_when_a_fifth_of_its_life_is_left() -> None:
+def test_credential_expires_soon_when_a_fifth_of_its_lifetime_is_left() -> None:
     valid = Validity(0.0, 1000.0)
     assert [valid.ends_soon(now) for now in (0.0, 799.0, 801.0, 2000.0)] == [False, False, True, True]
 
 
 @pytest.mark.anyio
-async def test_a_poll_returns_the_end_of_the_credential() -> None:
+async def test_poll_returns_the_expiry_of_the_credential() -> None:
     cluster = healthy()
     cluster.valid = Validity(0.0, 1000.0)
     seen = await KubernetesProbe(ClusterAccess("west"), cluster, FakeClock(), Timing()).poll()

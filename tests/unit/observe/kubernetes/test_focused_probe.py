@@ -46,7 +46,7 @@ def event(kind: str, pod: objects.Json) -> bytes:
 
 
 class World:
-    """A suspect in a cluster, its watch and its log, and what happens at each nap of the poll."""
+    """A suspect listener in a cluster, its watch and its log, and what happens at each sleep of the poll."""
 
     def __init__(self) -> None:
         self.clock = FakeClock(POLLED_AT)
@@ -68,7 +68,7 @@ class World:
         return self.pod(uid, 2.0, state=state, phase="Failed")
 
     def at_nap(self, number: int, *steps: object) -> None:
-        """Do things at the n-th nap of the poll that comes: call what can be called."""
+        """Schedule actions for the n-th sleep of the next poll; callables are called."""
 
         def asleep() -> None:
             self.naps += 1
@@ -117,7 +117,7 @@ async def test_log_is_followed_to_its_last_line(world: World) -> None:
     assert (follow["follow"], follow["container"]) == ("true", "listener")
 
 
-async def test_the_watch_asks_for_listener_pods_alone(world: World) -> None:
+async def test_watch_requests_only_listener_pods(world: World) -> None:
     await world.poll()
     (watch,) = world.streamed(PODS)
     assert watch["labelSelector"] == LISTENER_SELECTOR
@@ -125,7 +125,7 @@ async def test_the_watch_asks_for_listener_pods_alone(world: World) -> None:
 
 
 async def test_the_pod_that_comes_next_is_followed_too(world: World) -> None:
-    """The listed pod is gone at once; the next one starts and dies: the death is the next one's."""
+    """The listed pod is gone at once; the next one starts and exits, and the exit is attributed to it."""
     fresh = world.pod("b", 0.0)
 
     def follow() -> None:
@@ -226,10 +226,10 @@ def test_unrecognised_lines_are_kept_in_any_order(*, log_first: bool) -> None:
     assert watched.exits == {"a": replace(ended, line=said_so.line)}
 
 
-# Beside the polls.
+# Between polls.
 
 
-async def test_a_poll_waits_for_a_moment_and_no_longer(world: World) -> None:
+async def test_poll_waits_only_briefly(world: World) -> None:
     began = world.clock.at
     assert exit_causes(only(await world.poll())) == []
     assert world.clock.at - began == pytest.approx(WAIT)
@@ -238,7 +238,7 @@ async def test_a_poll_waits_for_a_moment_and_no_longer(world: World) -> None:
 
 
 async def test_log_lines_between_two_polls_are_in_the_second(world: World) -> None:
-    """A listener that tries GitHub for 15 s before it gives up dies between two polls, and so does its log."""
+    """A listener that retries GitHub for 15 s before it gives up exits between two polls, and its log is lost."""
     await world.poll()
     world.clock.at += 8.0
     world.log.say(log_line(world.clock.at, CONFLICT))
@@ -260,7 +260,7 @@ async def test_an_exit_without_a_pod_is_reported_with_the_next_pod(world: World)
     assert exit_causes(only(await world.poll(later=15))) == [("a", ExitCause.CONFLICT)]
 
 
-async def test_an_explained_listener_rests(world: World) -> None:
+async def test_listener_with_a_known_cause_is_not_watched_for_a_while(world: World) -> None:
     world.log.say(log_line(world.clock.at, CONFLICT))
     await world.poll()
     world.show(world.pod("b", 1.0))
@@ -271,7 +271,7 @@ async def test_an_explained_listener_rests(world: World) -> None:
     assert len(world.streamed(PODS)) == 1
 
 
-async def test_looking_ends(world: World) -> None:
+async def test_watch_and_log_stream_end_when_no_longer_needed(world: World) -> None:
     await world.poll()
     assert (world.watch.readers, world.log.readers) == (1, 1)
     world.show(world.pod("a", 900.0))
@@ -282,7 +282,7 @@ async def test_looking_ends(world: World) -> None:
     assert (world.watch.readers, world.log.readers) == (0, 0)
 
 
-async def test_looking_closely_is_bounded(world: World) -> None:
+async def test_number_of_followed_listeners_is_bounded(world: World) -> None:
     names = [f"l{n}-listener" for n in range(MOST_LISTENERS + 3)]
     pods = [objects.pod(name, uid=name, created=stamp(world.clock.at - 1)) for name in names]
     world.show(*pods)
@@ -292,17 +292,17 @@ async def test_looking_closely_is_bounded(world: World) -> None:
     assert len(world.streamed(PODS)) == 1, "one watch for all of them"
 
 
-async def test_a_log_without_end_is_not_read_for_ever(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_endless_log_is_not_read_forever(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(listener_crash_watch, "_MOST_LINES", 10)
     world.log.say(*(log_line(world.clock.at, "chatter") for _ in range(50)), log_line(world.clock.at, CONFLICT))
     assert exit_causes(only(await world.poll())) == []
     assert world.log.readers == 0
 
 
-# What goes wrong.
+# Failures.
 
 
-async def test_a_watch_that_may_not_be_had_is_a_gap_that_names_the_right(world: World) -> None:
+async def test_forbidden_watch_is_a_gap_that_names_the_permission(world: World) -> None:
     world.cluster.feeds[PODS] = refusal(403)
     world.at_nap(2, lambda: world.log.say(log_line(world.clock.at, CONFLICT)))
     seen = await world.poll()

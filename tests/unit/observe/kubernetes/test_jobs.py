@@ -33,7 +33,7 @@ def busy(name: str, made: str = MADE) -> objects.Json:
 
 
 class World:
-    """A cluster whose scale set ``dev`` is a switch's target, and the probe that looks at it."""
+    """A cluster whose scale set ``dev`` is a switch's target, and the probe that polls it."""
 
     def __init__(self, *runners: objects.Json) -> None:
         self.clock = FakeClock(POLLED_AT)
@@ -80,7 +80,7 @@ async def test_a_runner_without_a_job_proves_nothing(status: dict[str, Any]) -> 
 
 
 @pytest.mark.parametrize("status", [{"jobId": "8f2c"}, {"jobRequestId": 7}, {"jobId": "8f2c", "phase": "Succeeded"}])
-async def test_every_release_s_way_of_naming_a_job_counts(status: dict[str, Any]) -> None:
+async def test_job_fields_of_every_arc_release_are_recognised(status: dict[str, Any]) -> None:
     assert (await World(runner("a", **status)).jobs()).busy == 1
 
 
@@ -97,7 +97,9 @@ BEGUN = {"jobRepositoryName": "acme/web", "workflowRunId": 42}
         ({"jobId": "8f2c", "phase": "Outdated"}, False),
     ],
 )
-async def test_a_run_is_at_work_while_its_runner_has_a_job_and_lives(status: dict[str, Any], at_work: bool) -> None:
+async def test_run_is_active_while_its_runner_has_a_job_and_has_not_ended(
+    status: dict[str, Any], at_work: bool
+) -> None:
     world = World()
     world.cluster.replies[f"{ARC}/ephemeralrunners"] = listing("EphemeralRunnerList", runner("a", **BEGUN, **status))
     assert list((await world.probe.runs()).values()) == ([{("acme/web", 42)}] if at_work else [])
@@ -116,7 +118,7 @@ async def test_job_on_a_warm_runner_started_after_the_previous_poll() -> None:
     assert await world.jobs() == RunnerJobs(objects.RUNNERS, "dev", 1, looked_at, "warm")
 
 
-async def test_a_job_that_goes_on_is_no_new_one_and_one_that_ended_is_still_known() -> None:
+async def test_running_job_is_not_counted_again_and_an_ended_one_is_remembered() -> None:
     world = World(busy("a"))
     first = await world.jobs()
     assert await world.jobs() == first
@@ -124,12 +126,12 @@ async def test_a_job_that_goes_on_is_no_new_one_and_one_that_ended_is_still_know
     assert await world.jobs() == RunnerJobs(objects.RUNNERS, "dev", 0, first.started_at, "a")
 
 
-async def test_a_cluster_whose_clock_is_ahead_proves_no_job_of_the_future() -> None:
+async def test_cluster_clock_that_is_ahead_gives_no_job_start_in_the_future() -> None:
     world = World(busy("a", "2036-01-01T00:00:00Z"))
     assert (await world.jobs()).started_at == world.clock.at
 
 
-async def test_what_may_not_be_read_is_a_gap_that_names_the_right() -> None:
+async def test_forbidden_read_is_a_gap_that_names_the_permission() -> None:
     world = World()
     world.cluster.replies[PATH] = refusal(403)
     seen = await world.poll("dev")

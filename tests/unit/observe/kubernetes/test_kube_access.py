@@ -1,4 +1,4 @@
-"""Every way into an API server: tokens, certificates, service account, proxies."""
+"""Every way to connect to an API server: tokens, certificates, service account, proxies."""
 
 import ssl
 import subprocess
@@ -18,7 +18,7 @@ from monitor.sim.server import held_port
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_token_and_an_authority_as_data(desk: Desk, secure: Server, authority: Pair) -> None:
+async def test_inline_token_and_ca_are_used(desk: Desk, secure: Server, authority: Pair) -> None:
     cluster = {"server": secure.url, "certificate-authority-data": base64ed(authority.certificate)}
     answer = await list_pods(desk.open(cluster, {"token": TOKEN}))
     assert (answer.status, answer.body) == (200, LIST)
@@ -26,9 +26,7 @@ async def test_a_token_and_an_authority_as_data(desk: Desk, secure: Server, auth
     assert secure.seen == [(f"{PODS}?limit=500", f"Bearer {TOKEN}", "")]
 
 
-async def test_a_token_file_and_an_authority_file_beside_the_kubeconfig(
-    desk: Desk, secure: Server, authority: Pair
-) -> None:
+async def test_token_and_ca_files_next_to_the_kubeconfig_are_used(desk: Desk, secure: Server, authority: Pair) -> None:
     (desk.folder / "ca.pem").write_bytes(authority.certificate)
     (desk.folder / "token").write_text(f"{TOKEN}\n", "utf-8")
     cluster = {"server": secure.url, "certificate-authority": "ca.pem"}
@@ -36,7 +34,7 @@ async def test_a_token_file_and_an_authority_file_beside_the_kubeconfig(
 
 
 @pytest.mark.parametrize("as_data", [True, False])
-async def test_a_client_certificate(desk: Desk, secure: Server, authority: Pair, *, as_data: bool) -> None:
+async def test_client_certificate_is_used(desk: Desk, secure: Server, authority: Pair, *, as_data: bool) -> None:
     pair = make_pair("arc-monitor", authority)
     user: dict[str, Any] = {
         "client-certificate-data": base64ed(pair.certificate),
@@ -51,7 +49,7 @@ async def test_a_client_certificate(desk: Desk, secure: Server, authority: Pair,
     assert secure.seen[0][2] == "arc-monitor"
 
 
-async def test_a_password(desk: Desk, plain: Server) -> None:
+async def test_password_is_used(desk: Desk, plain: Server) -> None:
     await list_pods(desk.open({"server": plain.url}, {"username": "ann", "password": "p:w"}))
     assert {authorization for _, authorization, _ in plain.seen} == {f"Basic {base64ed(b'ann:p:w')}"}
 
@@ -79,7 +77,7 @@ IMPERSONATED = {
 
 
 @pytest.mark.parametrize(("entries", "headers"), IMPERSONATED.values(), ids=IMPERSONATED)
-async def test_a_user_who_acts_as_another(
+async def test_impersonation_is_used(
     desk: Desk, plain: Server, entries: dict[str, Any], headers: list[tuple[str, str]]
 ) -> None:
     assert (await list_pods(desk.open({"server": plain.url}, {"token": TOKEN, **entries}))).status == 200
@@ -91,7 +89,7 @@ async def test_a_user_who_acts_as_another(
 @pytest.mark.parametrize(
     ("data", "complaint"), [("&&&", "invalid certificate|malformed"), ("bm8gUEVN", "invalid certificate")]
 )
-async def test_data_that_are_no_certificate_are_one_line(
+async def test_invalid_certificate_data_gives_a_one_line_error(
     desk: Desk, secure: Server, key: str, data: str, complaint: str
 ) -> None:
     cluster, user = {"server": secure.url}, {"token": TOKEN}
@@ -100,7 +98,7 @@ async def test_data_that_are_no_certificate_are_one_line(
         await list_pods(desk.open(cluster, user))
 
 
-async def test_clusters_with_public_certificates_share_the_systems_authorities(desk: Desk) -> None:
+async def test_clusters_with_public_certificates_share_the_system_cas(desk: Desk) -> None:
     async def tls(**more: object) -> ssl.SSLContext | None:
         path = desk.write({"server": "https://x", **more}, {"token": TOKEN})
         return (await credentials.load(ClusterAccess("west", path))).tls
@@ -111,12 +109,12 @@ async def test_clusters_with_public_certificates_share_the_systems_authorities(d
     assert (lax.check_hostname, lax.verify_mode) == (False, ssl.CERT_NONE)
 
 
-def test_the_library_is_not_loaded_without_need() -> None:
+def test_library_is_loaded_only_when_needed() -> None:
     code = "import sys, monitor.daemon.daemon, monitor.cli.main; sys.exit('kubernetes' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
-async def test_another_name_in_the_certificate(desk: Desk, authority: Pair) -> None:
+async def test_tls_server_name_overrides_the_name_checked_in_the_certificate(desk: Desk, authority: Pair) -> None:
     pair = make_pair("server", authority, names=("kube.internal",))
     async with serve(Server({TOKEN}), pair) as server:
         cluster = {"server": server.url, "certificate-authority-data": base64ed(authority.certificate)}
@@ -127,18 +125,18 @@ async def test_another_name_in_the_certificate(desk: Desk, authority: Pair) -> N
         assert (await list_pods(desk.open(named, {"token": TOKEN}))).status == 200
 
 
-async def test_no_check_of_the_certificate_where_asked_for(desk: Desk, secure: Server) -> None:
+async def test_certificate_check_can_be_disabled(desk: Desk, secure: Server) -> None:
     cluster = {"server": secure.url, "insecure-skip-tls-verify": True}
     assert (await list_pods(desk.open(cluster, {"token": TOKEN}))).status == 200
 
 
-async def test_a_base_path_and_no_user(desk: Desk, plain: Server) -> None:
+async def test_base_path_without_a_user_works(desk: Desk, plain: Server) -> None:
     answer = await list_pods(desk.open({"server": f"{plain.url}/k8s/clusters/c-1/"}, None))
     assert answer.status == 401
     assert {path for path, *_ in plain.seen} == {f"/k8s/clusters/c-1{PODS}?limit=500"}
 
 
-async def test_the_service_account_of_a_pod(
+async def test_pod_service_account_is_used_and_its_token_rotates(
     desk: Desk, secure: Server, authority: Pair, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name, file in {"TOKEN": "token", "CERT": "ca.crt"}.items():
@@ -155,18 +153,18 @@ async def test_the_service_account_of_a_pod(
     assert (await list_pods(transport)).status == 200
 
 
-async def test_no_service_account(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_missing_service_account_is_reported(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     with pytest.raises(Unauthorised, match="in-cluster service account"):
         await list_pods(desk.connect(ClusterAccess("here", in_cluster=True)))
 
 
-async def test_a_proxy(desk: Desk, plain: Server) -> None:
+async def test_kubeconfig_proxy_is_used(desk: Desk, plain: Server) -> None:
     cluster = {"server": "http://api.nowhere.invalid", "proxy-url": plain.url}
     assert (await list_pods(desk.open(cluster, {"token": TOKEN}))).status == 200
 
 
-async def test_the_environments_proxy_and_its_exceptions(
+async def test_environment_proxy_is_used_and_no_proxy_is_honoured(
     desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("http_proxy", plain.url)

@@ -40,11 +40,11 @@ def test_a_scale_set_is_read() -> None:
 
 
 @pytest.mark.parametrize("number", [None, "", "0", "-1", "twelve", "1.5", "\uff19", "9" * 30])
-def test_what_is_no_positive_number_is_no_scale_set_id(number: str | None) -> None:
+def test_scale_set_id_must_be_a_positive_number(number: str | None) -> None:
     assert one(decode.SCALE_SETS, objects.scale_set(number=number)).scale_set_id is None
 
 
-def test_the_old_status_field_and_a_name_of_its_own_are_known() -> None:
+def test_old_status_field_and_custom_scale_set_name_are_read() -> None:
     source = objects.scale_set(runnerScaleSetName="big", maxRunners=None, minRunners=None)
     source["status"] = {"state": "Running"}
     value = one(decode.SCALE_SETS, source)
@@ -202,7 +202,7 @@ ODD_BUT_READABLE: dict[str, dict[str, Any]] = {
 
 
 @pytest.mark.parametrize("change", ODD_BUT_READABLE.values(), ids=ODD_BUT_READABLE)
-def test_oddities_that_do_not_matter_are_forgiven(change: dict[str, Any]) -> None:
+def test_harmless_oddities_are_tolerated(change: dict[str, Any]) -> None:
     source = objects.pod(restarts=3)
     source["status"]["containerStatuses"][0].update(change)
     source["spec"] = {"containers": None}
@@ -243,7 +243,7 @@ def test_malformed_object_does_not_affect_the_others(odd: Any, decoder: decode.D
     ],
 )
 def test_number_that_kubernetes_cannot_produce_is_invalid(decoder: decode.Decoder[Any], source: Any) -> None:
-    """It fits into no recording, and a longer one into no metric: one cluster would end every cycle."""
+    """Such a number fits in no recording, and a longer one in no metric: one cluster would abort every cycle."""
     page = decoder.page(listing("TheList", source), NOW)
     assert (page.items, len(page.odd)) == ((), 1)
 
@@ -269,7 +269,7 @@ NO_LISTS = {
 
 
 @pytest.mark.parametrize("body", NO_LISTS.values(), ids=NO_LISTS)
-def test_what_is_no_list_is_not_an_empty_one(body: bytes) -> None:
+def test_non_list_is_not_read_as_an_empty_list(body: bytes) -> None:
     with pytest.raises(decode.Unreadable):
         decode.PODS.page(body, NOW)
 
@@ -288,7 +288,7 @@ anything = st.recursive(
 
 @st.composite
 def bent(draw: st.DrawFn, source: objects.Json) -> Any:
-    """The object with something replaced by anything, somewhere in it."""
+    """The object with one value, at any depth, replaced by an arbitrary one."""
     copy = json.loads(json.dumps(source))
     node: Any = copy
     while True:
@@ -311,7 +311,7 @@ SAMPLES = [
 
 
 @given(st.data(), st.sampled_from(SAMPLES))
-def test_any_bent_object_is_read_or_named(
+def test_any_corrupted_object_is_read_or_reported(
     data: st.DataObject, sample: tuple[decode.Decoder[Any], objects.Json]
 ) -> None:
     decoder, good = sample

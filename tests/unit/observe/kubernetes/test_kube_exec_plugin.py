@@ -1,4 +1,4 @@
-"""Credentials from exec plugins: what they bring, and every way in which they fail."""
+"""Credentials from exec plugins: what they return, and every way in which they fail."""
 
 import asyncio
 import os
@@ -20,7 +20,7 @@ from monitor.system.clock import SystemClock
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_plugins_token(desk: Desk, plain: Server) -> None:
+async def test_plugin_token_is_used(desk: Desk, plain: Server) -> None:
     text = "import os, json\nassert json.loads(os.environ['KUBERNETES_EXEC_INFO'])['spec']['cluster']['server']\n"
     desk.script("plugin", text + f"print(os.environ['BEFORE'] + {credential(token=TOKEN)!r})")
     user = plugin("./plugin", env=[{"name": "BEFORE", "value": " "}], provideClusterInfo=True)
@@ -56,7 +56,7 @@ FAILING = {
 
 
 @pytest.mark.parametrize(("text", "complaint"), FAILING.values(), ids=FAILING)
-async def test_a_plugin_that_fails(desk: Desk, text: str, complaint: str) -> None:
+async def test_failing_plugin_is_reported_with_its_name_and_context(desk: Desk, text: str, complaint: str) -> None:
     transport = desk.open({"server": "http://127.0.0.1:1"}, plugin(desk.script("plugin", text)))
     with pytest.raises(Unauthorised, match=complaint) as caught:
         await list_pods(transport)
@@ -72,12 +72,14 @@ async def test_a_plugin_that_fails(desk: Desk, text: str, complaint: str) -> Non
         ({"command": "sh", "interactiveMode": "Always"}, "requires user input"),
     ],
 )
-async def test_a_plugin_that_cannot_be_run(desk: Desk, more: dict[str, Any], complaint: str) -> None:
+async def test_plugin_that_cannot_be_run_is_reported(desk: Desk, more: dict[str, Any], complaint: str) -> None:
     with pytest.raises(Unauthorised, match=complaint):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(**more)))
 
 
-async def test_a_slow_plugin_is_our_fault_and_serves_the_next_poll(desk: Desk, plain: Server) -> None:
+async def test_slow_plugin_is_a_local_problem_and_its_result_is_used_in_the_next_poll(
+    desk: Desk, plain: Server
+) -> None:
     go = desk.folder / "go"
     os.mkfifo(go)
     script = desk.script("plugin", f"open({str(go)!r}).read()\nprint({credential(token=TOKEN)!r})")
@@ -94,20 +96,20 @@ async def test_a_slow_plugin_is_our_fault_and_serves_the_next_poll(desk: Desk, p
     assert answer.status == 200
 
 
-async def test_a_plugin_that_hangs_is_ended(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hanging_plugin_is_killed(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(credentials, "PLUGIN_TIMEOUT", 0.2)
     script = desk.script("plugin", "import time; time.sleep(600)")
     with pytest.raises(Unauthorised, match="timed out after"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 
-async def test_a_plugin_that_prints_without_end_is_ended(desk: Desk) -> None:
+async def test_plugin_with_endless_output_is_killed(desk: Desk) -> None:
     script = desk.script("plugin", "while True: print('x' * 100_000)")
     with pytest.raises(Unauthorised, match="printed more than 1 MiB"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 
-async def test_a_plugin_takes_with_it_what_it_has_started(desk: Desk) -> None:
+async def test_child_processes_of_a_plugin_are_killed_with_it(desk: Desk) -> None:
     noted = desk.folder / "child"
     os.mkfifo(noted)
     text = (
@@ -127,8 +129,8 @@ async def test_a_plugin_takes_with_it_what_it_has_started(desk: Desk) -> None:
         await asyncio.sleep(0)
 
 
-async def test_a_fleet_s_plugins_run_a_few_at_a_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    """All at once they would keep each other from ending in time, and be killed, and begin again."""
+async def test_plugins_of_a_fleet_run_a_few_at_a_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If all ran at once, they would slow each other past the timeout, be killed, and start again."""
     running: list[int] = [0]
 
     async def printed(*_: object) -> bytes:

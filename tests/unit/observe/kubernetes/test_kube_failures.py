@@ -18,18 +18,18 @@ from monitor.sim.server import held_port
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_refused_connection(desk: Desk) -> None:
+async def test_refused_connection_is_unreachable(desk: Desk) -> None:
     with pytest.raises(Unreachable, match=r"127\.0\.0\.1"):
         await list_pods(desk.open({"server": f"http://127.0.0.1:{held_port()}"}, {"token": TOKEN}))
 
 
-async def test_a_server_that_hangs(desk: Desk, plain: Server) -> None:
+async def test_hanging_server_is_unreachable(desk: Desk, plain: Server) -> None:
     plain.hang = True
     with pytest.raises(Unreachable, match="no response within"):
         await list_pods(desk.open({"server": plain.url}, {"token": TOKEN}, HURRY))
 
 
-async def test_an_authority_that_we_do_not_know(desk: Desk, secure: Server) -> None:
+async def test_unknown_ca_is_a_local_problem(desk: Desk, secure: Server) -> None:
     other_ca = base64ed(make_pair("stranger").certificate)
     with pytest.raises(Transient, match="not trusted") as caught:
         await list_pods(desk.open({"server": secure.url, "certificate-authority-data": other_ca}, {"token": TOKEN}))
@@ -45,7 +45,7 @@ DAY = 86400.0
     [(-3 * DAY, "server certificate expired on {:%Y-%m-%d}; renew it"), (500 * DAY, "is not valid until {:%Y-%m-%d}")],
     ids=["expired", "not valid yet"],
 )
-async def test_a_certificate_out_of_date_is_named_with_the_day(desk: Desk, ended: float, said: str) -> None:
+async def test_certificate_outside_its_validity_is_reported_with_the_date(desk: Desk, ended: float, said: str) -> None:
     until = time.time() + ended
     own = expired("kube-apiserver", until)
     pair = Pair(own.certificate, own.key, ec.generate_private_key(ec.SECP256R1()))
@@ -59,7 +59,7 @@ async def test_a_certificate_out_of_date_is_named_with_the_day(desk: Desk, ended
     assert caught.value.cause is UnknownCause.LOCAL
 
 
-async def test_an_expired_client_certificate_is_named_with_the_day(desk: Desk, plain: Server) -> None:
+async def test_expired_client_certificate_is_reported_with_the_date(desk: Desk, plain: Server) -> None:
     until = time.time() - 3 * DAY
     own = expired("admin", until)
     user = {"client-certificate-data": base64ed(own.certificate), "client-key-data": base64ed(own.key)}
@@ -69,14 +69,14 @@ async def test_an_expired_client_certificate_is_named_with_the_day(desk: Desk, p
     assert f"expired on {datetime.fromtimestamp(until, UTC):%Y-%m-%d}" in str(caught.value)
 
 
-async def test_a_name_that_is_none(desk: Desk) -> None:
+async def test_unresolvable_name_is_a_local_problem(desk: Desk) -> None:
     with pytest.raises(Transient, match="DNS lookup failed") as caught:
         await list_pods(desk.open({"server": "http://api.nowhere.invalid"}, None))
     assert not isinstance(caught.value, Unreachable)
     assert caught.value.cause is UnknownCause.LOCAL
 
 
-async def test_a_resolver_that_hangs_is_our_trouble(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hanging_resolver_is_a_local_problem(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     async def hang(*_: object, **__: object) -> None:
         await asyncio.Event().wait()
 
@@ -87,7 +87,7 @@ async def test_a_resolver_that_hangs_is_our_trouble(desk: Desk, monkeypatch: pyt
     assert caught.value.cause is UnknownCause.LOCAL
 
 
-async def test_a_proxy_that_is_down_is_our_trouble(desk: Desk, plain: Server) -> None:
+async def test_proxy_that_is_down_is_a_local_problem(desk: Desk, plain: Server) -> None:
     cluster = {"server": plain.url, "proxy-url": f"http://127.0.0.1:{held_port()}"}
     with pytest.raises(Transient, match="proxy") as caught:
         await list_pods(desk.open(cluster, None))
@@ -133,7 +133,9 @@ ODD_SERVERS: dict[str, tuple[str, bytes, UnknownCause | None]] = {
 
 
 @pytest.mark.parametrize(("scheme", "reply", "cause"), ODD_SERVERS.values(), ids=ODD_SERVERS)
-async def test_unusual_server(desk: Desk, scheme: str, reply: bytes, cause: UnknownCause | None) -> None:
+async def test_unusual_server_response_is_classified(
+    desk: Desk, scheme: str, reply: bytes, cause: UnknownCause | None
+) -> None:
     server = await speak(reply)
     port = server.sockets[0].getsockname()[1]
     with pytest.raises(Transient) as caught:
@@ -144,7 +146,7 @@ async def test_unusual_server(desk: Desk, scheme: str, reply: bytes, cause: Unkn
     assert cause is None or caught.value.cause is cause
 
 
-async def test_an_answer_that_is_too_long(desk: Desk, plain: Server) -> None:
+async def test_oversized_response_is_rejected(desk: Desk, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     plain.body = b"x" * 1_000_000
     with pytest.raises(Transient, match="exceeds 1000 bytes") as caught:
@@ -161,6 +163,6 @@ async def test_no_redirect_is_followed(desk: Desk, plain: Server) -> None:
 
 
 @pytest.mark.parametrize("status", [403, 404, 410, 429, 500, 503])
-async def test_refusals_are_answers(desk: Desk, plain: Server, status: int) -> None:
+async def test_refusals_are_returned_as_responses(desk: Desk, plain: Server, status: int) -> None:
     plain.status = status
     assert (await list_pods(desk.open({"server": plain.url}, {"token": TOKEN}))).status == status

@@ -1,4 +1,4 @@
-"""Recorded shapes, broken in every way: whatever a cluster sends costs a gap or a line, and never a traceback."""
+"""Recorded objects, corrupted in every way: whatever a cluster sends causes a gap or a line, never a traceback."""
 
 import copy
 import json
@@ -88,7 +88,7 @@ def test_malformed_watch_line_is_ignored(data: st.DataObject) -> None:
 
 
 @given(st.binary(max_size=300))
-def test_no_bytes_at_all_are_a_surprise(content: bytes) -> None:
+def test_arbitrary_bytes_raise_only_unreadable(content: bytes) -> None:
     for decoder, _ in DECODERS.values():
         with pytest.raises(decode.Unreadable):
             decoder.page(content, NOW)
@@ -117,7 +117,7 @@ def hostile(draw: st.DrawFn) -> str:
 
 
 @given(hostile())
-def test_a_hostile_log_is_read_and_its_line_is_fit_for_people(log: str) -> None:
+def test_hostile_log_is_read_and_gives_a_printable_line(log: str) -> None:
     reading = read_log(log)
     _, reported = read_termination("Error", 1, log)
     for line in (reading.line, reported):

@@ -44,13 +44,13 @@ async def test_healthy_cluster_is_read_completely() -> None:
     assert seen.listener_pods[0].last_log_at == pytest.approx(CREATED_AT + 3590.5)
 
 
-async def test_an_empty_cluster_has_none_of_anything() -> None:
+async def test_empty_cluster_has_empty_lists() -> None:
     seen = await poll(all_lists(listing("TheList")))
     assert seen.complete
     assert all(getattr(seen, name) == () for name in FIELDS)
 
 
-async def test_only_what_is_needed_is_asked_for() -> None:
+async def test_only_needed_resources_are_requested() -> None:
     cluster = healthy()
     await poll(cluster)
     (pods,) = cluster.asked(scripted.PODS)
@@ -131,20 +131,20 @@ async def test_a_list_that_expires_twice_is_unknown() -> None:
 
 
 @pytest.mark.parametrize("second", [refusal(500), b"<html>", refusal(403)])
-async def test_half_a_list_is_no_list(second: KubeAnswer | bytes) -> None:
+async def test_partly_read_list_is_unknown(second: KubeAnswer | bytes) -> None:
     seen = await poll(healthy(pods=paged(listing("PodList", objects.pod(), more="1"), second)))
     assert seen.listener_pods is None
     assert seen.signal.answer is Answer.OK
 
 
-async def test_a_list_without_end_is_given_up() -> None:
+async def test_endless_list_is_aborted() -> None:
     cluster = healthy(pods=listing("PodList", more="1"))
     seen = await poll(cluster)
     assert seen.listener_pods is None
     assert len(cluster.asked(scripted.PODS)) == 200
 
 
-async def test_where_no_object_can_be_read_there_are_not_none() -> None:
+async def test_list_with_only_unparsable_objects_is_unknown_not_empty() -> None:
     """As after an upgrade of ARC that changes the type of a field."""
     cluster = healthy(listeners=listing("AutoscalingListenerList", {"metadata": {"name": ["dev"]}}))
     seen = await poll(cluster)
@@ -184,7 +184,7 @@ async def test_cluster_that_fails_completely(reply: scripted.Reply, answer: Answ
     assert {gap.part for gap in seen.gaps} == set(FIELDS)
 
 
-async def test_an_error_that_no_transport_should_raise_is_our_trouble(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_unexpected_transport_error_is_a_local_problem(capsys: pytest.CaptureFixture[str]) -> None:
     seen = await poll(all_lists(RuntimeError("a bug")))
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.LOCAL)
     captured = capsys.readouterr()
@@ -195,11 +195,13 @@ async def test_an_error_that_no_transport_should_raise_is_our_trouble(capsys: py
     ("elsewhere", "answer"),
     [
         (Unreachable("refused"), Answer.BAD),
-        (refusal(403), Answer.BAD),  # Rights are looked at first, and need no storage.
+        (refusal(403), Answer.BAD),  # Permissions are checked first, and need no storage.
         (Transient("no such host", cause=UnknownCause.LOCAL), Answer.UNKNOWN),
     ],
 )
-async def test_errors_here_and_something_else_there(elsewhere: scripted.Reply, answer: Answer) -> None:
+async def test_signal_for_mixed_errors_depends_on_the_other_responses(
+    elsewhere: scripted.Reply, answer: Answer
+) -> None:
     cluster = all_lists(elsewhere)
     cluster.replies[scripted.CONTROLLERS] = refusal(500)
     assert (await poll(cluster)).signal.answer is answer
@@ -320,7 +322,7 @@ async def test_a_dead_cluster_costs_one_request_until_it_answers() -> None:
 
 
 @pytest.mark.parametrize("answer", [refusal(401), refusal(403), refusal(500), Transient("x", cause=UnknownCause.LOCAL)])
-async def test_a_dead_cluster_that_refuses_is_asked_for_everything(answer: scripted.Reply) -> None:
+async def test_dead_cluster_that_responds_with_a_refusal_is_polled_in_full(answer: scripted.Reply) -> None:
     cluster = all_lists(Unreachable("refused"))
     probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
     await probe.poll()
@@ -339,7 +341,7 @@ def shed(seconds: str) -> KubeAnswer:
     return KubeAnswer(429, b'{"message":"too many requests"}', {"retry-after": seconds})
 
 
-async def test_a_shed_request_is_sent_again_when_the_server_will_have_it() -> None:
+async def test_request_is_retried_after_the_retry_time_of_a_429() -> None:
     replies = iter([shed("1"), shed("2"), listing("PodList", objects.pod())])
     cluster, clock = healthy(pods=lambda _: next(replies)), FakeClock(POLLED_AT)
     seen = await KubernetesProbe(ACCESS, cluster, clock, Timing()).poll()
@@ -355,7 +357,7 @@ async def test_cluster_that_keeps_returning_429_is_unknown_not_unreachable() -> 
     assert len(cluster.asked(scripted.PODS)) == 3
 
 
-async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> None:
+async def test_cluster_with_a_long_retry_time_is_not_polled_until_then() -> None:
     cluster, clock = all_lists(shed("20")), FakeClock(POLLED_AT)
     probe = KubernetesProbe(ACCESS, cluster, clock, Timing())
     await probe.poll()
@@ -372,7 +374,7 @@ async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> N
 
 
 @pytest.mark.parametrize("wanted", ["86400", "Wed, 21 Oct 2026 07:28:00 GMT", "-1", "1e9", ""])
-async def test_no_cluster_is_left_alone_for_long(wanted: str) -> None:
+async def test_retry_time_of_a_cluster_is_capped(wanted: str) -> None:
     cluster, clock = all_lists(shed(wanted)), FakeClock(POLLED_AT)
     probe = KubernetesProbe(ACCESS, cluster, clock, Timing())
     await probe.poll()
@@ -385,13 +387,13 @@ async def test_no_cluster_is_left_alone_for_long(wanted: str) -> None:
 
 
 def by_name(*pods: objects.Json) -> Callable[[scripted.Params], Any]:
-    """The pods of a namespace, for a reader who asks for one of them by name."""
+    """The pods of a namespace, for a client that requests one of them by name."""
     return lambda params: listing(
         "PodList", *(pod for pod in pods if params["fieldSelector"] == f"metadata.name={pod['metadata']['name']}")
     )
 
 
-async def test_a_listener_without_a_pod_in_the_list_is_asked_for_by_name_when_it_stays_away() -> None:
+async def test_listener_pod_that_stays_missing_from_the_list_is_requested_by_name() -> None:
     cluster = healthy(pods=listing("PodList"))
     cluster.replies[scripted.PODS_HERE] = by_name(objects.pod())
     probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
@@ -407,7 +409,7 @@ async def test_a_listener_without_a_pod_in_the_list_is_asked_for_by_name_when_it
     assert cluster.asked(scripted.PODS_HERE) == []
 
 
-async def test_few_pods_are_asked_for_by_name_at_a_time_and_each_gets_its_turn() -> None:
+async def test_pods_are_requested_by_name_a_few_at_a_time_in_rotation() -> None:
     names = [f"set-{number:02}-listener" for number in range(2 * MOST)]
     cluster = healthy(
         pods=listing("PodList"), listeners=listing("AutoscalingListenerList", *map(objects.listener, names))

@@ -42,7 +42,7 @@ def plane(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
 @pytest.fixture(scope="module")
 def arc(plane: ControlPlane) -> Iterator[Arc]:
     with Kubelet(plane) as kubelet:
-        # As ARC does by default: the last words are in the log alone.
+        # As ARC does by default: the exit message is only in the log.
         yield Arc(plane, kubelet, fallback_to_logs=False)
 
 
@@ -67,7 +67,7 @@ async def poll(
 async def poll_until(
     good: Callable[[ClusterObservation], bool], plane: ControlPlane, folder: Path, namespace: str = ""
 ) -> ClusterObservation:
-    """Poll until what was written shows: pods are listed from the watch cache, which follows a moment later."""
+    """Poll until the write is visible: pods are listed from the watch cache, which lags a moment behind."""
     for _ in range(100):
         seen = await poll(plane, folder, namespace=namespace)
         if good(seen):
@@ -121,7 +121,7 @@ async def test_a_crash_loop_is_counted_and_its_cause_is_caught(plane: ControlPla
 
 
 async def test_last_log_lines_are_read_between_polls(plane: ControlPlane, arc: Arc, tmp_path: Path) -> None:
-    """A pod dies, is deleted and recreated between two polls, its log with it: watch and log have caught it."""
+    """A pod exits and is deleted and recreated between two polls, with its log: the watch and log stream capture it."""
     listener = await asyncio.to_thread(arc.install, scale_set="gone", scale_set_id=11, url=URL)
     uid = await asyncio.to_thread(arc.listener_running, listener)
     await asyncio.to_thread(arc.write_log, listener, 'level=INFO msg="Starting listener"')
@@ -168,13 +168,13 @@ async def test_a_runner_is_found_by_its_name_among_real_objects(plane: ControlPl
         await probe.close()
 
 
-async def test_a_token_that_is_not_accepted_is_our_fault(plane: ControlPlane, tmp_path: Path) -> None:
+async def test_rejected_token_is_a_local_problem(plane: ControlPlane, tmp_path: Path) -> None:
     seen = await poll(plane, tmp_path, token="no-such-token")
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.UNAUTHORISED)
 
 
 @pytest.mark.parametrize(("groups", "status"), [(["system:masters"], 200), (["system:authenticated"], 403)])
-async def test_a_user_who_acts_as_another_has_that_one_s_rights(
+async def test_impersonating_user_has_the_permissions_of_the_impersonated_user(
     plane: ControlPlane, tmp_path: Path, groups: list[str], status: int
 ) -> None:
     path = plane.kubeconfig(tmp_path / "kubeconfig", ADMIN)

@@ -32,7 +32,7 @@ async def test_a_401_is_answered_with_fresh_credentials_once(desk: Desk, plain: 
     assert counter.read_text("utf-8") == "xxx", "a fruitless renewal is not repeated at once"
 
 
-async def test_a_credential_is_renewed_before_it_ends(
+async def test_credential_is_renewed_before_it_expires(
     desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(credentials, "_SKEW", 0.0)
@@ -46,7 +46,7 @@ async def test_a_credential_is_renewed_before_it_ends(
     assert len(counter.read_text("utf-8")) == 3
 
 
-async def test_a_plugin_that_fails_does_not_end_a_credential_that_is_still_good(
+async def test_failing_plugin_does_not_discard_a_valid_credential(
     desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(credentials, "_SKEW", 0.0)  # So that it is due at once.
@@ -99,7 +99,7 @@ async def test_fixed_kubeconfig_is_picked_up_without_a_restart(desk: Desk, plain
 
 
 async def test_a_secret_that_the_kubelet_renews_is_read_again(desk: Desk, plain: Server) -> None:
-    """A mounted Secret is a link to a link to a folder that is changed in one go: name, and perhaps size, stay."""
+    """A mounted Secret is a link to a link to a folder that is swapped atomically, keeping name and maybe size."""
     desk.write({"server": plain.url}, {"token": "token-1"})
     config, folder = desk.folder / "config", desk.folder
     text = config.read_text("utf-8")

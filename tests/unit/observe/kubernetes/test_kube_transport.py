@@ -1,4 +1,4 @@
-"""The transport itself: its connections, and answers that are read while they come."""
+"""The transport itself: its connections, and streamed responses."""
 
 import asyncio
 from contextlib import AsyncExitStack
@@ -21,7 +21,7 @@ async def test_connecting_reads_and_opens_nothing(desk: Desk) -> None:
     desk.connect(ClusterAccess("west", kubeconfig="/nowhere/at/all"))
 
 
-async def test_connections_are_kept_and_few(desk: Desk, plain: Server) -> None:
+async def test_connections_are_reused_and_limited(desk: Desk, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     for _ in range(3):
         await asyncio.gather(*(list_pods(transport) for _ in range(12)))
@@ -38,7 +38,7 @@ async def test_a_request_is_sent_again_once_after_a_reset(desk: Desk, plain: Ser
     assert len(plain.seen) == 4
 
 
-async def test_connections_that_a_slow_answer_made_are_not_kept_in_use(
+async def test_extra_connections_from_slow_responses_are_not_kept_in_use(
     desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connection, "_MOMENT", 0.0)
@@ -73,7 +73,7 @@ async def test_the_token_is_in_no_repr(desk: Desk, plain: Server) -> None:
     assert TOKEN not in repr(endpoint)
 
 
-# Answers that go on.
+# Streamed responses.
 
 
 async def lines_of(transport: KubeTransport, *, limit_bytes: int = 1_000_000) -> list[bytes]:
@@ -105,7 +105,7 @@ async def test_a_last_line_without_a_break_is_a_line(desk: Desk, plain: Server) 
 
 
 @pytest.mark.parametrize("status", [302, 401, 403, 410, 429, 500])
-async def test_a_refusal_is_an_answer_with_its_body(desk: Desk, plain: Server, status: int) -> None:
+async def test_refusal_is_returned_with_its_body(desk: Desk, plain: Server, status: int) -> None:
     plain.status, plain.body = status, b'{"kind":"Status"}'
     async with desk.open({"server": plain.url}, {"token": TOKEN}).stream(PODS, {}) as stream:
         assert (stream.status, stream.body, [line async for line in stream.lines]) == (status, plain.body, [])
@@ -119,7 +119,7 @@ async def test_a_stream_that_is_too_long_is_cut(desk: Desk, plain: Server) -> No
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_a_line_without_end_is_cut(desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_endless_line_is_cut(desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "LINE_LIMIT", 10_000)
     plain.body = b"x" * 500_000
     with pytest.raises(Transient, match="line exceeds 10000 bytes"):
@@ -164,7 +164,7 @@ async def test_a_broken_stream_is_reported(desk: Desk, plain: Server) -> None:
             await anext(stream.lines)
 
 
-async def test_leaving_a_stream_hangs_up_and_streams_take_no_place_of_requests(desk: Desk, plain: Server) -> None:
+async def test_leaving_a_stream_disconnects_and_streams_do_not_block_requests(desk: Desk, plain: Server) -> None:
     plain.lines = asyncio.Queue()
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     async with AsyncExitStack() as stack:
@@ -177,7 +177,7 @@ async def test_leaving_a_stream_hangs_up_and_streams_take_no_place_of_requests(d
         assert [line async for line in stream.lines] == [LIST]
 
 
-async def test_an_error_of_the_reader_is_its_own(desk: Desk, plain: Server) -> None:
+async def test_readers_own_exception_propagates_unchanged(desk: Desk, plain: Server) -> None:
     with pytest.raises(ValueError, match="mine"):
         async with desk.open({"server": plain.url}, {"token": TOKEN}).stream(PODS, {}):
             raise ValueError("mine")

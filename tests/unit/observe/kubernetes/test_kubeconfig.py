@@ -143,7 +143,7 @@ async def test_files_are_merged_and_the_first_one_wins(
         await list_pods(desk.connect(ClusterAccess("west", context="north")))
 
 
-async def test_paths_in_a_linked_kubeconfig_start_beside_the_link(desk: Desk, plain: Server) -> None:
+async def test_paths_in_a_symlinked_kubeconfig_are_relative_to_the_link(desk: Desk, plain: Server) -> None:
     for name, text in {"real": "wrong", "linked": TOKEN}.items():
         (desk.folder / name).mkdir()
         (desk.folder / name / "token").write_text(text, "utf-8")
@@ -168,13 +168,15 @@ async def test_a_named_file_is_one_file_whatever_its_name(desk: Desk, plain: Ser
     ],
     ids=" and ".join,
 )
-async def test_of_two_credentials_kubectl_s_is_taken(desk: Desk, plain: Server, user: dict[str, Any]) -> None:
+async def test_two_credentials_have_the_same_precedence_as_in_kubectl(
+    desk: Desk, plain: Server, user: dict[str, Any]
+) -> None:
     (desk.folder / "token").write_text(TOKEN, "utf-8")
     assert (await list_pods(desk.open({"server": plain.url}, user))).status == 200
 
 
-async def test_kubeconfigs_that_can_not_be_read_to_their_end_hold_up_no_other(desk: Desk, plain: Server) -> None:
-    """A pipe stands for a file on a network drive that went away, and comes back at last."""
+async def test_kubeconfigs_whose_read_hangs_do_not_block_others(desk: Desk, plain: Server) -> None:
+    """A pipe simulates a file on a network drive that goes away and eventually comes back."""
     pipes = [desk.folder / f"pipe-{number}" for number in range(8)]
     for pipe in pipes:
         os.mkfifo(pipe)

@@ -26,7 +26,7 @@ def stamped(log: str, second: int = 0) -> str:
 
 
 @pytest.mark.parametrize(("log", "cause"), DEADLY.values(), ids=DEADLY)
-def test_a_deadly_line_names_its_cause(log: str, cause: ExitCause) -> None:
+def test_fatal_log_line_gives_the_exit_cause(log: str, cause: ExitCause) -> None:
     for text in (log, f"{HEARTBEAT_014}\n{log}", stamped(f"{HEARTBEAT_013}\n{log}"), f"{log}\r\n"):
         assert read_log(text).cause is cause
 
@@ -49,7 +49,7 @@ RECORDED = {
 
 
 @pytest.mark.real("arc-recorded")
-def test_what_arcs_listener_wrote_names_its_cause() -> None:
+def test_recorded_arc_listener_log_gives_the_exit_cause() -> None:
     logs = {path.stem: path.read_text("utf-8") for path in (RECORDED_BY_ARC / "listener-logs").glob("*.log")}
     assert {name: read_log(log).cause for name, log in logs.items()} == RECORDED
     for log in logs.values():
@@ -94,7 +94,7 @@ def test_log_of_a_running_listener_gives_no_exit_cause(log: str) -> None:
         "actions error: StatusCode 409: GitHub.DistributedTask.WebApi.AgentExistsException",
     ],
 )
-def test_other_conflicts_are_not_the_listeners(line: str) -> None:
+def test_other_conflicts_are_not_session_conflicts(line: str) -> None:
     assert classify(line) is not ExitCause.CONFLICT
 
 
@@ -103,13 +103,13 @@ def test_quotes_within_json_do_not_hide_a_status() -> None:
     assert classify(line) is ExitCause.CONFLICT
 
 
-def test_only_a_serving_listener_serves() -> None:
+def test_listener_counts_as_serving_only_while_its_log_shows_heartbeats() -> None:
     assert read_log(HEARTBEAT_014).serving
     assert not read_log(f"{HEARTBEAT_014}\n{CONFLICT_014}").serving
     assert not read_log(ALIVE["starting"]).serving
 
 
-def test_the_kubelets_stamps_give_the_times() -> None:
+def test_times_come_from_the_kubelets_timestamps() -> None:
     reading = read_log(stamped(f"{HEARTBEAT_014}\n{CONFLICT_014}", second=10))
     assert reading.said_at == pytest.approx(1767598691.123456)
     assert reading.last_at == reading.said_at

@@ -61,7 +61,7 @@ async def test_listener_metrics_give_job_counts() -> None:
 
 
 def test_jobs_are_counted_over_all_their_names() -> None:
-    """The lines of a listener of ARC 0.13 with the chart's default labels; a job's name is whatever a workflow says."""
+    """The lines of a listener of ARC 0.13 with the chart's default labels; a job's name is arbitrary workflow text."""
     job = 'enterprise="",event_name="push",job_name="{name}",organization="acme",repository="web"'
     odd = job.format(name='a \\"b\\",job_result=\\"failed\\" {} c')
     text = (
@@ -115,7 +115,7 @@ async def test_disabled_metrics_are_reported_with_the_setting(status: int) -> No
     assert "metrics.listenerAddr" in gap.reason
 
 
-async def test_they_are_asked_where_their_controller_lets_them_serve() -> None:
+async def test_metrics_are_read_from_the_endpoint_that_the_controller_configures() -> None:
     flags = ["--listener-metrics-addr=:8080", "--listener-metrics-endpoint=/own/metrics"]
     controller = {
         "metadata": objects.metadata("arc-gha-rs-controller", "arc-systems"),
@@ -126,14 +126,14 @@ async def test_they_are_asked_where_their_controller_lets_them_serve() -> None:
     assert (await poll(cluster)).listener_gauges == (ListenerGauges(LISTENER, 12, 3, 5, 3, 2),)
 
 
-async def test_a_missing_right_is_named() -> None:
+async def test_missing_permission_is_named() -> None:
     (gap,) = (await poll(serving(refusal(403)))).gaps
     assert (gap.part, gap.cause) == ("listener_gauges", UnknownCause.UNAUTHORISED)
     assert "get pods/proxy in namespace arc-systems" in gap.reason
 
 
 @pytest.mark.parametrize("reply", [KubeAnswer(302, b""), b"gha_running_jobs{x= 3", b'gha_running_jobs{x="\n'])
-async def test_what_can_not_be_read_is_a_gap(reply: scripted.Reply) -> None:
+async def test_unreadable_metrics_are_a_gap(reply: scripted.Reply) -> None:
     seen = await poll(serving(reply))
     assert [gap.part for gap in seen.gaps] == ["listener_gauges"]
 
@@ -145,7 +145,7 @@ async def test_a_listener_that_has_just_started_is_not_asked() -> None:
     assert (await poll(cluster)).listener_gauges == ()
 
 
-async def test_many_take_turns() -> None:
+async def test_many_listeners_are_read_in_rotation() -> None:
     names = [f"l{n:02}-listener" for n in range(MOST + 5)]
     cluster = healthy(pods=listing("PodList", *(objects.pod(name, uid=name) for name in names)))
     cluster.replies |= {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names}
@@ -170,7 +170,7 @@ class Slow(Cluster):
         return await super().get(path, params, limit_bytes=limit_bytes)
 
 
-async def test_a_slow_one_keeps_no_other_from_being_asked() -> None:
+async def test_slow_listener_does_not_block_the_others() -> None:
     names = [f"l{n}-listener" for n in range(3)]
     replies = healthy(pods=listing("PodList", *(objects.pod(name, uid=name) for name in names))).replies
     cluster = Slow(replies | {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names})

@@ -125,14 +125,14 @@ async def test_a_restart_of_yesterday_is_not_read_again_and_again(world: World) 
 
 
 @pytest.mark.parametrize("status", [204, 400, 404])
-async def test_no_log_is_no_gap(world: World, status: int) -> None:
+async def test_missing_log_is_not_a_gap(world: World, status: int) -> None:
     world.cluster.replies[LOG] = KubeAnswer(status, b"")
     seen = await world.poll()
     assert seen.complete
     assert only(seen).last_log_at is None
 
 
-async def test_a_log_that_may_not_be_read_is_a_gap_that_names_the_right(world: World) -> None:
+async def test_forbidden_log_is_a_gap_that_names_the_permission(world: World) -> None:
     world.cluster.replies[LOG] = refusal(403)
     seen = await world.poll(SUSPECT)
     assert seen.signal.answer is Answer.OK
@@ -142,7 +142,7 @@ async def test_a_log_that_may_not_be_read_is_a_gap_that_names_the_right(world: W
     assert "get pods/log in namespace arc-systems" in gap.reason
 
 
-async def test_the_same_trouble_with_many_logs_is_one_gap(world: World) -> None:
+async def test_same_error_for_many_logs_is_one_gap(world: World) -> None:
     names = [f"l{n}-listener" for n in range(5)]
     show(world.cluster, *(objects.pod(name, uid=name) for name in names))
     world.cluster.replies |= {f"{PODS_HERE}/{name}/log": refusal(500, "dial tcp 10.0.0.1:10250") for name in names}
@@ -159,7 +159,7 @@ async def test_log_that_hangs_does_not_affect_the_others() -> None:
     assert [gap.part for gap in seen.gaps] == ["listener_logs"]
 
 
-async def test_a_hearts_beat_is_listened_to_now_and_then(world: World) -> None:
+async def test_heartbeat_is_checked_periodically(world: World) -> None:
     read = 0
     for _ in range(12):
         world.cluster.replies[LOG] = log_line(world.clock.at - 20, HEARTBEAT)
@@ -179,8 +179,8 @@ async def test_a_log_that_falls_silent_is_read_in_every_poll(world: World) -> No
 
 
 @pytest.mark.parametrize("behind", [300.0, -300.0])
-async def test_a_node_whose_clock_is_wrong_makes_no_listener_silent_and_hides_none(world: World, behind: float) -> None:
-    """A line that was not there at the look before was written since."""
+async def test_wrong_node_clock_neither_causes_nor_hides_a_silent_listener(world: World, behind: float) -> None:
+    """A line that was missing at the previous read was written since then."""
     for turn in range(12):
         written = world.clock.at - world.clock.at % 50
         world.cluster.replies[LOG] = log_line(written - behind, HEARTBEAT)
@@ -193,7 +193,7 @@ async def test_a_node_whose_clock_is_wrong_makes_no_listener_silent_and_hides_no
     assert world.clock.at - last > 150
 
 
-async def test_an_old_reading_does_not_pass_for_silence(world: World) -> None:
+async def test_stale_reading_is_not_mistaken_for_silence(world: World) -> None:
     world.cluster.replies[LOG] = log_line(world.clock.at, HEARTBEAT)
     await world.poll()
     world.cluster.replies[LOG] = refusal(500)
@@ -222,7 +222,7 @@ async def test_suspects_come_before_heartbeats(world: World) -> None:
     assert causes(next(pod for pod in seen.listener_pods or () if pod.name == names[-1])) == [ExitCause.CONFLICT]
 
 
-async def test_an_exit_is_reported_equally_in_every_poll(world: World) -> None:
+async def test_exit_is_reported_identically_in_every_poll(world: World) -> None:
     dead = world.pod("a", 2.0, state=objects.terminated(at=stamp(world.clock.at - 1)), phase="Failed")
     show(world.cluster, dead)
     world.cluster.replies[LOG] = log_line(world.clock.at - 1, CONFLICT)

@@ -24,7 +24,7 @@ def id_token(expires_in: float) -> str:
 
 @dataclass
 class Provider:
-    """Takes each refresh token once, and the client's secret in the place that it expects."""
+    """Accepts each refresh token once, and the client secret only in the expected place."""
 
     tokens: set[str]
     secret_in_form: bool = False
@@ -111,7 +111,7 @@ async def test_nothing_is_sent_to_a_provider_that_is_not_trusted(desk: Desk, pla
 @pytest.mark.parametrize(
     ("refresh", "complaint"), [("", "there is no refresh-token"), ("hunter2", "token refresh failed: 40")]
 )
-async def test_a_provider_that_gives_no_token_is_one_line(
+async def test_provider_that_issues_no_token_gives_a_one_line_error(
     desk: Desk, plain: Server, authority: Pair, provider: Provider, refresh: str, complaint: str
 ) -> None:
     (desk.folder / "ca.pem").write_bytes(authority.certificate)

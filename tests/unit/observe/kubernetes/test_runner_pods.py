@@ -61,5 +61,5 @@ def decoded(state, disruption="", *, phase="Running", reason=None):
         "unknown reason",
     ],
 )
-def test_cause_and_end(pod, cause, ended, finished):
+def test_pod_gives_the_cause_and_end_of_its_job(pod, cause, ended, finished):
     assert (pod.cause, pod.ended, pod.finished) == (cause, ended, finished)

@@ -1,4 +1,4 @@
-"""Why runners do not run: what is asked for, when, and how little of it is kept."""
+"""Why runners do not run: what is requested, when, and how little of it is kept."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -52,7 +52,7 @@ def counters(name: str = "dev-x7k2p", **changes: Any) -> objects.Json:
 
 
 class World:
-    """A cluster whose runners do not come, and the probe that looks at it."""
+    """A cluster whose runners do not start, and the probe that polls it."""
 
     def __init__(self, *sets: objects.Json, **replies: Any) -> None:
         self.clock = FakeClock(POLLED_AT)
@@ -92,7 +92,7 @@ async def test_running_runners_are_not_listed() -> None:
 
 JUST_NOW = "2030-01-01T00:00:00Z"
 RUNNER_STATES = [
-    # What the status says, in which phase its pod is, and whether that pod has failed.
+    # The runner's status, its pod's phase, and whether that pod has failed.
     ({}, "Pending", False),
     ({"phase": "Pending", "ready": False}, "Pending", False),
     ({"phase": "Pending", "ready": True}, "Running", False),  # idle since ARC 0.15.0
@@ -117,7 +117,7 @@ def test_a_runner_is_running_when_its_pod_is(status: objects.Json, phase: str, c
     assert (found.reason == POD_FAILED) == crashed
 
 
-async def test_idle_runners_run_though_arc_calls_them_pending() -> None:
+async def test_idle_runners_count_as_running_although_arc_reports_them_pending() -> None:
     """ARC 0.15.0 has no counts, and its idle runners are Pending."""
     bare = objects.runner_set()
     bare["status"] = {"phase": "Running"}
@@ -156,7 +156,7 @@ async def test_runners_that_crash_are_found_at_once_where_github_lacks_them() ->
     assert [one.running for one in (await world.poll(15.0, "DEV")).runner_sets or ()] == [0]
 
 
-async def test_runners_that_crash_are_one_trouble_though_arc_replaces_them() -> None:
+async def test_crashing_runners_are_one_problem_although_arc_replaces_them() -> None:
     """After its sixth failure ARC deletes a runner, and the next one has not failed yet."""
     world = World(counters())
     failures = {"ready": False, "failures": {"uid": JUST_NOW}}
@@ -219,7 +219,7 @@ POD_REASONS = [
 
 
 @pytest.mark.parametrize(("source", "reason", "message"), POD_REASONS)
-async def test_what_keeps_a_pod_from_starting(source: objects.Json, reason: str, message: str) -> None:
+async def test_reason_that_a_pod_cannot_start_is_reported(source: objects.Json, reason: str, message: str) -> None:
     world = World(counters())
     world.cluster.replies |= {
         RUNNERS: listing("EphemeralRunnerList", runner("a")),
@@ -271,7 +271,7 @@ async def test_runner_whose_pod_has_just_started_is_not_missing_its_pod() -> Non
     assert reported(await world.after(SHORT)) == {("Pending", "Unschedulable"): 1}
 
 
-async def test_new_runners_without_pods_are_no_trouble() -> None:
+async def test_new_runners_without_pods_are_not_a_problem() -> None:
     world = World(counters())
     now = datetime.fromtimestamp(world.clock.at, UTC).isoformat()
     young = runner("new", None)
@@ -336,7 +336,7 @@ async def test_an_expired_page_counts_no_runner_twice() -> None:
     assert reported(await world.poll()) == {("Failed", ""): 2}
 
 
-async def test_reasons_without_end_are_put_together() -> None:
+async def test_excess_reasons_are_grouped_as_other_reasons() -> None:
     world = World(counters(failedEphemeralRunners=40))
     world.cluster.replies[RUNNERS] = listing(
         "EphemeralRunnerList", *(runner(f"r{n}", "Failed", reason=f"reason {n}") for n in range(40))
@@ -345,7 +345,7 @@ async def test_reasons_without_end_are_put_together() -> None:
     assert (len(seen), sum(seen.values()), seen["Failed", "other reasons"]) == (11, 40, 30)
 
 
-async def test_sets_take_turns() -> None:
+async def test_runner_sets_are_read_in_rotation() -> None:
     sets = []
     for number in range(MOST_SETS + 2):
         one = counters(f"s{number}-x", failedEphemeralRunners=1)

@@ -1,4 +1,4 @@
-"""When the kubelet's Events are read: whenever a listener may have been started, and else seldom."""
+"""When the kubelet's Events are read: whenever a listener may have been started, and otherwise rarely."""
 
 import pytest
 from support.clock import FakeClock
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.anyio
 
 
 class World:
-    """A cluster with one listener that runs, and the probe that looks at it."""
+    """A cluster with one running listener, and the probe that polls it."""
 
     def __init__(self) -> None:
         self.clock = FakeClock(POLLED_AT)
@@ -28,7 +28,7 @@ class World:
         return await self.probe.poll()
 
     async def read(self, polls: int) -> str:
-        """Of so many polls, which read the Events."""
+        """Poll the given number of times; return which polls read the Events."""
         payload = ""
         for _ in range(polls):
             await self.poll()
@@ -52,20 +52,20 @@ async def test_without_changes_start_events_are_read_in_one_of_ten_polls() -> No
     ],
     ids=["another pod", "started in place", "does not run", "no pod"],
 )
-async def test_they_are_read_again_when_a_listener_may_have_been_started(pods: list[objects.Json]) -> None:
+async def test_events_are_read_again_when_a_listener_may_have_been_started(pods: list[objects.Json]) -> None:
     world = World()
     assert await world.read(4) == "R..."
     world.cluster.replies[PODS] = listing("PodList", *pods)
     assert await world.read(1) == "R"
 
 
-async def test_they_are_read_for_a_minute_after_a_start_since_an_event_may_come_late() -> None:
+async def test_events_are_read_for_a_minute_after_a_start_because_they_may_come_late() -> None:
     world = World()
     world.clock.at = objects.CREATED_AT
     assert await world.read(7) == "RRRRR.."
 
 
-async def test_they_are_read_in_every_poll_while_a_listener_has_no_pod() -> None:
+async def test_events_are_read_in_every_poll_while_a_listener_has_no_pod() -> None:
     world = World()
     world.cluster.replies |= dict.fromkeys((PODS, PODS_HERE), listing("PodList"))
     assert await world.read(5) == "RRRRR"

@@ -30,7 +30,7 @@ class Loop(asyncio.SelectorEventLoop):
 
 
 async def request(turn: ConnectionLock, seconds: float) -> bool:
-    """Whether it had its turn, for so many seconds."""
+    """Hold the lock for ``seconds``; return whether it was acquired."""
     if not await turn.acquire():
         return False
     await asyncio.sleep(seconds)
@@ -44,7 +44,7 @@ async def together(*lasts: float) -> list[bool]:
 
 
 async def of_many() -> list[bool]:
-    """Those that had their turn first: who it is does not matter."""
+    """Return the results with successful requests first; which ones succeed does not matter."""
     return sorted(await together(*[0.4] * 8), reverse=True)
 
 
@@ -56,7 +56,7 @@ async def one_joins_late() -> list[bool]:
 
 
 async def the_loop_stands_still(before: float) -> list[bool]:
-    """It does so for longer than the patience, and the answer came meanwhile."""
+    """Block the loop for longer than the lock's timeout; the response arrives meanwhile."""
     loop = asyncio.get_running_loop()
     assert isinstance(loop, Loop)
     turn = ConnectionLock(TIMEOUT)
@@ -87,7 +87,7 @@ async def one_gives_up() -> list[bool]:
         pytest.param(one_gives_up, [True, True], id="one that waits gives up"),
     ],
 )
-def test_a_turn_comes_unless_the_one_before_is_slow(
+def test_request_gets_the_lock_unless_the_previous_one_is_slow(
     story: Callable[[], Coroutine[None, None, list[bool]]], had: list[bool]
 ) -> None:
     with asyncio.Runner(loop_factory=Loop) as runner:

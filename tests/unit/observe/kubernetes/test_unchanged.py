@@ -27,7 +27,7 @@ LISTS = [
 
 
 async def look() -> ClusterObservation:
-    """A poll of a cluster that always says the same."""
+    """Poll a cluster that always returns the same data."""
     seen = await KubernetesProbe(ClusterAccess("west"), healthy(), FakeClock(POLLED_AT), Timing()).poll()
     return replace(
         seen,
@@ -39,7 +39,7 @@ async def look() -> ClusterObservation:
 
 
 @pytest.mark.parametrize("part", LISTS)
-async def test_what_is_as_it_was_is_the_value_that_it_was(part: str) -> None:
+async def test_unchanged_value_is_the_same_object_as_before(part: str) -> None:
     first, second = await look(), deepcopy(await look())
     kept = unchanged(first, second)
     assert kept == second
@@ -57,7 +57,7 @@ async def test_missing_and_unread_parts_are_not_replaced_by_earlier_ones(part: s
     assert unchanged(second, first) == first
 
 
-async def test_beside_a_value_that_differs_the_others_stay() -> None:
+async def test_unchanged_values_are_reused_next_to_a_changed_one() -> None:
     first, second = await look(), deepcopy(await look())
     (one,) = first.listener_pods or ()
     (again,) = second.listener_pods or ()
@@ -67,7 +67,7 @@ async def test_beside_a_value_that_differs_the_others_stay() -> None:
     assert kept.listener_pods[1] is one
 
 
-async def test_the_board_holds_a_cluster_at_rest_once() -> None:
+async def test_board_keeps_one_copy_of_an_unchanged_cluster() -> None:
     board = Board(("cluster/west",))
     first, second = await look(), replace(deepcopy(await look()), at=9.0)
     board.put_cluster(first)
