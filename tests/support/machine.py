@@ -1,6 +1,6 @@
 """Share the machine between the workers of one test run: a test marked ``quiet`` has at most one other beside it.
 
-A test that watches real processes keep time says nothing when the other workers take the processor from them.
+A test of the timing of real processes is meaningless when other workers starve them of CPU.
 """
 
 import fcntl

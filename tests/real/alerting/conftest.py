@@ -1,4 +1,4 @@
-"""The play that the tests of this folder look at: it takes a minute and a half, so it is played once."""
+"""The story that the tests in this folder share. It takes a minute and a half, so it is played once."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""The demo's story as an on-call engineer hears it: the right alerts by both paths, one page for one fault, no loss."""
+"""The demo's story as an on-call engineer sees it: the right alerts by both paths, one page per fault, none lost."""
 
 import re
 from typing import Any
@@ -26,18 +26,18 @@ FIRED_BY_BOTH = (
 
 
 def labels(alert: dict[str, Any]) -> dict[str, str]:
-    """What makes an alert the same as another, but for the scraped job and instance."""
+    """Return the labels that identify an alert, apart from the scraped job and instance."""
     found: dict[str, str] = alert["labels"]
     return found
 
 
-@pytest.mark.quiet  # the first test plays the story; the others look at what is left of it
+@pytest.mark.quiet  # the first test plays the story; the others inspect its results
 def test_the_story_is_played_to_its_end(theatre: Theatre) -> None:
     assert list(theatre.moments)[-4:] == [GITHUB, BLIND, GONE, END]
 
 
 @pytest.mark.parametrize("name", FIRED_BY_BOTH)
-def test_an_alert_of_both_paths_is_one_alert(theatre: Theatre, name: str) -> None:
+def test_alert_from_rule_and_push_is_not_duplicated(theatre: Theatre, name: str) -> None:
     """Same labels by rule and by push: one fingerprint for each subject, and no duplicate notification."""
     alerts = theatre.seen[name]
     subjects = [(one["labels"].get("code"), one["labels"].get("subject"), one["labels"]["severity"]) for one in alerts]
@@ -46,7 +46,7 @@ def test_an_alert_of_both_paths_is_one_alert(theatre: Theatre, name: str) -> Non
 
 
 def test_the_rules_fire_for_switches(theatre: Theatre) -> None:
-    """A switch of the demo takes a second, so on a busy machine not each of them meets a scrape."""
+    """A switch in the demo takes a second, so on a busy machine a scrape may miss some."""
     fired = theatre.prometheus.between('ALERTS{alertname="ArcMonitorSwitchRunning"}', *whole(theatre))
     kinds = {one["metric"]["kind"] for one in fired}
     assert kinds
@@ -83,7 +83,7 @@ def alert_names(pages: list[Any]) -> set[str]:
     return {one["labels"]["alertname"] for page in pages for one in page["alerts"] if one["status"] == "firing"}
 
 
-def test_the_end_of_an_alert_is_sent(theatre: Theatre) -> None:
+def test_resolved_alert_is_sent(theatre: Theatre) -> None:
     begun = {"ArcMonitorObserverBlind"}
 
     def ended() -> set[str]:
@@ -97,12 +97,12 @@ def test_the_watchdog_alert_is_sent_all_the_time(theatre: Theatre) -> None:
 
 
 @pytest.mark.parametrize("path", RECEIVERS)
-def test_a_receiver_that_hung_or_failed_loses_nothing(theatre: Theatre, path: str) -> None:
-    """The receiver accepts nothing until after the failover. It then gets all active alerts, and later their ends."""
+def test_receiver_that_hung_or_failed_gets_all_alerts_later(theatre: Theatre, path: str) -> None:
+    """The receiver accepts nothing until after the failover. It then gets all active alerts, and their resolutions."""
     assert theatre.seen[path] == 0
     begun, ended = edges(theatre.box.came[path])
     assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun)
-    if path == "/slack":  # an incident ends once, whatever its faults were called
+    if path == "/slack":  # an incident is resolved once, whatever its findings were
         assert theatre.box.came[path][-1]["text"].startswith(":white_check_mark: Resolved: ")
     elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
         assert ended
@@ -118,14 +118,14 @@ def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
         if "event_action" in body:
             over = body["event_action"] == "resolve"
             names = {one["dedup_key"]: one["payload"]["summary"] for one in reversed(bodies) if "payload" in one}
-            name = names.get(body["dedup_key"], "")  # none where the beginning was lost with the receiver's failure
+            name = names.get(body["dedup_key"], "")  # empty if the trigger was lost while the receiver was failing
             (ended if over else begun).append(f"{body['dedup_key']} {name}")
         elif "text" in body:
             for part in body["text"].split("\n\n"):
                 over = part.startswith(":white_check_mark: Resolved: ")
                 summary = part.split("\n")[0].partition(" ")[2].removeprefix("Resolved: ").strip("*")
                 title, _, names = summary.rpartition(": ")
-                if title:  # a switch that ended well has no end of its own
+                if title:  # a successful switch has no resolution of its own
                     named = {*re.findall(r"[\w@-]+", names)} - {"and"}
                     (ended if over else begun).extend(f"{title}: {name}" for name in named)
         else:
@@ -136,7 +136,7 @@ def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
 
 
 def test_a_hanging_peer_delays_nothing(theatre: Theatre) -> None:
-    """It was asked again and again, and the daemon, which would call itself blind if it came late, never did."""
+    """The peer is retried repeatedly, and the daemon never reports ObserverBlind, as it would if it were late."""
     assert theatre.box.asked["/dead/api/v2/alerts"] > 5
     late = theatre.prometheus.between(
         'ALERTS{alertname="ArcMonitorNotifyFailing",alertstate="firing"}', *whole(theatre)

@@ -1,4 +1,4 @@
-"""What a panel or an annotation answers where that is easily mistaken, as promtool computes it."""
+"""Check the results of easily mistaken panel and annotation queries with promtool."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""Five outages, each played by the whole daemon with its own notifier: what a person gets is one incident.
+"""Five outages, each played by the whole daemon with its own notifier. The operator must get one incident for each.
 
 If jobs are affected, its messages lead to one page, which shows the stages from the first symptom on and also
 works after the end.
@@ -32,7 +32,7 @@ TIMING = {"poll": "30s", "cycle": "15s", "freshness": "90s", "quiet_start": "100
 
 @dataclass
 class Inbox:
-    """Slack, PagerDuty and Alertmanager: what came, and when."""
+    """The messages that Slack, PagerDuty and Alertmanager received, with their times."""
 
     now: Callable[[], float]
     slack: list[tuple[float, str]] = field(default_factory=list)
@@ -51,7 +51,7 @@ class Client:
         return Answer()
 
     async def close(self) -> None:
-        """Nothing is open."""
+        """Do nothing; there is no connection to close."""
 
 
 class NotifyingRig(Rig):
@@ -86,7 +86,7 @@ class NotifyingRig(Rig):
 
 
 async def region_dark(rig: NotifyingRig) -> None:
-    """Its pools move; it is repaired, and an operator switches back."""
+    """A region goes down and its pools fail over. It is repaired, and an operator fails back."""
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(10 * MINUTE)
     rig.world.faults.clear_all()
@@ -99,7 +99,7 @@ async def region_dark(rig: NotifyingRig) -> None:
 
 
 async def half_dead(rig: NotifyingRig) -> None:
-    """A region starts no runners, is left, and repaired more than 15 minutes later."""
+    """A region starts no runners, its pools fail over, and it is repaired more than 15 minutes later."""
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(25 * MINUTE)
     rig.world.faults.clear_all()
@@ -125,7 +125,7 @@ async def github(rig: NotifyingRig) -> None:
 
 
 async def standby_dark(rig: NotifyingRig) -> None:
-    """The standby can't be reached when the serving region fails; once it is back, the jobs move there.
+    """The standby is unreachable when the active region fails; once it is back, the pools fail over to it.
 
     The stranded jobs run when their region is repaired.
     """

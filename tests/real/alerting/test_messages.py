@@ -1,4 +1,4 @@
-"""What a person has received, in order, for five faults: compared with the texts in ``messages``.
+"""Compare the notifications for seven faults, in order, with the texts in ``messages``.
 
 A text that differs is written to ``build/messages``. When it reads better, copy it over the old one.
 """
@@ -120,7 +120,7 @@ STORIES: Mapping[str, Callable[[Stage], Awaitable[None]]] = {
 
 @dataclass
 class Transcript:
-    """Receivers that write down in plain text what a person reads of their messages."""
+    """Receivers that record their messages in plain text, as an operator reads them."""
 
     began: float
     now: float = 0.0
@@ -151,7 +151,7 @@ class Transcript:
         self.add("Webhook", "\n".join([f"{body['groupLabels']['alertname']} {body['status']}", *alerts]))
 
     def alertmanager(self, body: Any) -> None:
-        """What is new or over; the rest is said again each minute."""
+        """Record new and resolved alerts, but not the others, which are resent every minute."""
         news = []
         for one in body:
             labels, over = one["labels"], one["endsAt"] <= rfc3339(self.now)
@@ -178,7 +178,7 @@ class Receiver:
         return Answer()
 
     async def close(self) -> None:
-        """Nothing is open."""
+        """Do nothing; there is no connection to close."""
 
 
 @pytest.mark.parametrize("name", STORIES)

@@ -1,4 +1,4 @@
-"""Every query of every dashboard panel, asked of the Prometheus that watched the play, in the moment that it is for."""
+"""Run every dashboard query against the Prometheus that scraped the story, for the period that the panel is about."""
 
 import pytest
 from support.alerting.play import Theatre
@@ -16,12 +16,12 @@ PLAYED = [name for name in PANELS if moment(*name) != BY_ARC]
 
 
 def answered(theatre: Theatre, expr: str, start: float, end: float) -> bool:
-    """Whether a query finds something, as Grafana would ask for that stretch of time."""
+    """Return whether a query has data, when sent as Grafana would for that time range."""
     return bool(theatre.prometheus.between(substituted(expr, rate_interval="3s", range="1m"), start, end))
 
 
 @pytest.mark.parametrize(("dashboard", "title"), PLAYED)
-def test_a_panel_has_data_in_its_moment(theatre: Theatre, dashboard: str, title: str) -> None:
+def test_panel_has_data_in_its_part_of_the_story(theatre: Theatre, dashboard: str, title: str) -> None:
     act = moment(dashboard, title)
     for target in PANELS[dashboard, title]["targets"]:
         assert answered(theatre, target["expr"], *theatre.moments[act]), f"no data in '{act}' for {target['expr']}"

@@ -1,4 +1,4 @@
-"""A real Alertmanager takes what the notifier pushes, and takes a pushed alert and a scraped one for the same."""
+"""A real Alertmanager accepts the notifier's alerts, and treats a pushed alert and a scraped one as the same."""
 
 import time
 from collections.abc import Iterator
@@ -53,9 +53,9 @@ async def test_alertmanager_accepts_and_resolves_pushed_alerts(peer: servers.Ale
 
 
 async def test_restarted_alertmanager_gets_active_alerts_again(peer: servers.Alertmanager) -> None:
-    """Alertmanager keeps no alert over a restart. Active alerts are resent within a minute, and its end as well."""
+    """Alertmanager loses its alerts on restart. Active alerts are resent within a minute, and so are resolutions."""
     sender = pushing(peer.url)
-    # Alertmanager keeps the later of two ends, unless the new one has come to pass.
+    # Alertmanager keeps the later of two end times, unless the new one is in the past.
     now = time.time() - RESEND - 5.0
     await sender.cycle(samples.conflict(now), now)
     (alert,) = peer.alerts()

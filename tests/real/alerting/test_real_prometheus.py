@@ -1,6 +1,6 @@
-"""A real Prometheus scrapes the daemon's page and a listener, and takes every rule as it is shipped.
+"""A real Prometheus scrapes the daemon's page and a listener, and accepts every shipped rule.
 
-That every panel has data is tried where a whole story was played: ``tests/real/alerting/test_panels_of_the_story.py``.
+``tests/real/alerting/test_panels_of_the_story.py`` checks that every panel has data, after playing a whole story.
 """
 
 import threading
@@ -27,7 +27,7 @@ pytestmark = [pytest.mark.real("prometheus"), pytest.mark.xdist_group("prometheu
 
 
 def troubled(at: float) -> Status:
-    """A trouble of each severity."""
+    """Return a status with a finding of each severity."""
     status = samples.all_healthy(at)
     for severity, cluster in zip(Severity, status.snapshot.clusters, strict=False):
         trouble = samples.finding("RegionDegraded", Subject(SubjectKind.CLUSTER, cluster), at, severity=severity)
@@ -56,7 +56,7 @@ def listener() -> Iterator[str]:
             self.wfile.write("\n".join(lines).encode())
 
         def log_message(self, *_: object) -> None:
-            """Say nothing."""
+            """Suppress the request log."""
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -194,7 +194,7 @@ def test_keyboard_reaches_a_members_evidence_which_stays_open(browser: Browser, 
     expect(evidence).to_be_visible()
 
 
-def test_addresses_of_the_single_page_lead_to_the_views(browser: Browser, site: Site) -> None:
+def test_old_fragment_urls_lead_to_the_views(browser: Browser, site: Site) -> None:
     status = replace(samples.drifted(time.time()), grafana_url="https://grafana.example/")
     site.show(status)
     page = visit(browser, site, "#pool/gpu-a100")

@@ -37,7 +37,7 @@ TRUTH = {
 
 @pytest.mark.full
 @pytest.mark.parametrize("night", NIGHTS)
-def test_a_night_is_understood_at_a_glance_and_pictured(browser: Browser, tmp_path: Path, night: str) -> None:
+def test_outage_has_the_expected_headline_and_fits_the_screen(browser: Browser, tmp_path: Path, night: str) -> None:
     with ThreadPoolExecutor(1) as apart:  # the browser has a loop of its own here
         rig, status = apart.submit(asyncio.run, NIGHTS[night](tmp_path)).result()  # type: ignore[arg-type]
     headline = document(status).headline

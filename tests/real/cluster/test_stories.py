@@ -1,4 +1,4 @@
-"""Stories on a real node: what Kubernetes does, and what arc-monitor says in its pod."""
+"""Stories on a real node: what Kubernetes does, and what arc-monitor reports from its pod."""
 
 import json
 import subprocess
@@ -25,7 +25,7 @@ BROKEN = ("image", "quota", "memory")
 """Scale sets whose runners can't start."""
 
 WAITS = 240.0
-"""Seconds after which a story is given up; a busy machine needs a quarter of it."""
+"""Timeout of a story in seconds; a busy machine needs a quarter of it."""
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +90,7 @@ def test_chart_pod_runs_and_responds_to_exec(here: Installed) -> None:
 
 
 @pytest.mark.slow
-def test_an_image_that_cannot_be_pulled(with_jobs: Installed) -> None:
+def test_image_pull_failure_is_reported_and_jobs_start_after_the_fix(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "image@here", "ImagePullBackOff")
     corrected = time.time()
     with_jobs.change("image", image=RUNNER)
@@ -98,12 +98,12 @@ def test_an_image_that_cannot_be_pulled(with_jobs: Installed) -> None:
 
 
 @pytest.mark.slow
-def test_a_quota_that_is_used_up(with_jobs: Installed) -> None:
+def test_exhausted_quota_is_reported_as_runners_pending(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "quota@here", "ResourceQuota")
 
 
 @pytest.mark.slow
-def test_runners_that_need_more_memory_than_they_may_have(with_jobs: Installed) -> None:
+def test_runners_over_their_memory_limit_are_reported_as_runners_pending(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
 
 
@@ -154,18 +154,18 @@ def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job
 
 
 @pytest.mark.slow
-def test_a_listener_that_is_killed(here: Installed) -> None:
+def test_killed_listener_is_reported_as_stale_session_and_recovers(here: Installed) -> None:
     killed = here.listener("linux")
     assert killed is not None
     since = time.time()
     here.node.kill(killed["status"]["containerStatuses"][0]["containerID"])
     wait_for(here, "StaleSession", "linux@here", "409 Conflict")
-    # Until the dead listener's session has expired, GitHub gives none to the next one.
+    # GitHub refuses the next listener until the killed one's session has expired.
     wait_for_job(here, since + STALE_SESSION)
 
 
 @pytest.mark.slow
-def test_a_node_that_is_lost(here: Installed) -> None:
+def test_lost_node_is_reported_and_jobs_start_after_it_returns(here: Installed) -> None:
     here.node.freeze_kubelet()
     try:
         wait_for(here, "ControllerDown", "here", "node-1 is unreachable")

@@ -1,4 +1,4 @@
-"""The played kubectl finds and changes the same objects as the real one, which asks the same clusters over HTTP."""
+"""The simulated kubectl finds and changes the same objects as the real one, which queries the clusters over HTTP."""
 
 import asyncio
 import os
@@ -41,7 +41,9 @@ def known(world: World, printed: str) -> set[str]:
 
 
 @pytest.mark.parametrize("code", RELEASES)
-async def test_both_find_and_change_the_same(code: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_simulated_and_real_kubectl_find_and_change_the_same_objects(
+    code: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     rule = next(rule for rule in RULES if rule.code == code)
     scene = await scene_of(rule, RELEASES[code], tmp_path, monkeypatch)
     world, compared = scene.rig.world, 0

@@ -55,7 +55,7 @@ def test_the_daemon_accepts_the_rendered_configuration(values: Path, tmp_path: P
     assert {"eu-west", "us-east"} <= set(settings.clusters)
 
 
-def test_one_file_is_on_a_disk_and_several_replicas_share_their_state() -> None:
+def test_single_replica_uses_a_disk_and_several_share_state_in_kubernetes() -> None:
     one, several = rendered(SINGLE), rendered(REPLICAS)
 
     assert workload(one)["kind"] == "StatefulSet"
@@ -317,7 +317,7 @@ def test_listener_metrics_need_an_extra_permission(*, asked: bool) -> None:
     assert ("pods/proxy" in rights) is asked
 
 
-def test_probes_have_the_connections_of_the_metrics() -> None:
+def test_probes_use_the_metrics_port() -> None:
     container = workload(rendered(VALUES["everything"]))["spec"]["template"]["spec"]["containers"][0]
     assert {container[f"{name}Probe"]["httpGet"]["port"] for name in ("startup", "liveness", "readiness")} == {
         "metrics"

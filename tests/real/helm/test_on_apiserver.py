@@ -1,4 +1,4 @@
-"""What the chart renders, and every other manifest, is taken by a real API server, field by field."""
+"""A real API server accepts the chart's objects and all other manifests, field by field."""
 
 import base64
 import os
@@ -53,7 +53,7 @@ def test_rendered_objects_pass_strict_validation(target: Cluster, values: Path) 
     found = objects(template(values))
     for one in found:
         target.apply(one)
-    # A Deployment is only warned of what its pods may not do; a pod is refused.
+    # A Deployment that violates pod security only gets a warning; a pod is refused.
     target.apply(pod_of(workload(found)))
 
 
@@ -76,7 +76,7 @@ def test_an_unknown_field_and_a_privileged_pod_are_refused(target: Cluster) -> N
 
 
 def test_the_schema_knows_every_field_of_kubernetes_own_types(target: Cluster) -> None:
-    """Else a field that Kubernetes has would be refused. What a probe asks for is the chart's own."""
+    """Otherwise the schema would reject a valid Kubernetes field. The chart sets the probes' handlers itself."""
     schemas = target.plane.request("GET", "/openapi/v3/api/v1")["components"]["schemas"]
     known = yaml.safe_load(CHART_VALUES.read_text("utf-8"))["kubernetes"]
     real = {name: set(schemas[f"io.k8s.api.core.v1.{name}"]["properties"]) for name in known}
@@ -88,7 +88,7 @@ def test_the_schema_knows_every_field_of_kubernetes_own_types(target: Cluster) -
 
 
 def make_token(plane: ControlPlane) -> None:
-    """What the controller for tokens does in a whole cluster: put one into the Secret that asks for it."""
+    """Do the token controller's work: put a token into the Secret that requests one."""
     secret, account = (
         f"/api/v1/namespaces/arc-monitor/{kind}/arc-monitor-reader" for kind in ("secrets", "serviceaccounts")
     )

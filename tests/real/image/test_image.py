@@ -1,4 +1,4 @@
-"""The image: what its Dockerfile says, and its steps carried out, as far as no container engine is needed."""
+"""The image: the contents of its Dockerfile, and the steps that can run without a container engine."""
 
 import hashlib
 import json
@@ -68,7 +68,7 @@ def test_dockerignore_allows_exactly_the_copied_files() -> None:
 
 @pytest.fixture(scope="module")
 def image() -> Iterator[Image]:
-    # Not below pytest's own folder: that one is closed to the image's user.
+    # Not below pytest's own folder, which the image's user can't access.
     root = Path(tempfile.mkdtemp(prefix="image-"))
     root.chmod(0o755)
     made = Image(root)
@@ -104,7 +104,7 @@ def _folded(name: str) -> str:
 
 
 @pytest.mark.real("image")
-def test_an_unprivileged_user_runs_it_from_a_read_only_tree(image: Image) -> None:
+def test_image_runs_as_an_unprivileged_user_from_a_read_only_tree(image: Image) -> None:
     before = fingerprint(image.root / "opt")
     result = run(image, "--version")
     assert (result.returncode, result.stdout.strip()) == (0, f"arc-monitor {__version__}"), result.stderr
@@ -124,7 +124,7 @@ def test_an_unprivileged_user_runs_it_from_a_read_only_tree(image: Image) -> Non
 
 
 def fingerprint(folder: Path) -> str:
-    """Changes with any name, content or right below a folder."""
+    """Return a value that changes with any name, content or permission below a folder."""
     digest = hashlib.sha256()
     for path in sorted(folder.rglob("*")):
         content = path.read_bytes() if path.is_file() else b""

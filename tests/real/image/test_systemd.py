@@ -1,4 +1,4 @@
-"""The unit file: what systemd says of it, and that it runs what the image runs."""
+"""The unit file passes systemd's checks, and runs the same command as the image."""
 
 import configparser
 import shutil
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason=
 
 def test_unit_passes_systemd_analyze(tmp_path: Path) -> None:
     unit = tmp_path / UNIT.name
-    # It says so when a program is not there.
+    # systemd-analyze reports an error if the program does not exist.
     unit.write_text(UNIT.read_text("utf-8").replace("/opt/arc-monitor/bin/arc-monitor", sys.executable), "utf-8")
     done = subprocess.run(["systemd-analyze", "verify", str(unit)], capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (0, "")
@@ -27,8 +27,8 @@ def test_unit_passes_systemd_analyze(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stdout
 
 
-def test_it_runs_the_program_as_the_image_does() -> None:
-    """The image's tests run that program as a user without rights, from a tree that it can't write."""
+def test_unit_runs_the_same_command_as_the_image() -> None:
+    """The image's tests run that program as an unprivileged user, from a tree that it can't write."""
     parser = configparser.ConfigParser(strict=False, interpolation=None)
     parser.optionxform = str  # type: ignore[assignment,method-assign]
     parser.read(UNIT, "utf-8")

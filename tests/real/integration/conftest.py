@@ -17,13 +17,13 @@ RIGHTS = ROOT / "deploy" / "state-rbac.yaml"
 
 
 def as_installed() -> AbstractContextManager[None]:
-    """Install the very objects of ARC's charts, where these are at hand; worlds of other tests make their own."""
+    """Install the exact objects of ARC's charts, if available. The worlds of other tests create their own."""
     return charts("0.14.2") if INSTALLED.is_dir() else nullcontext()
 
 
 @pytest.fixture(scope="package")
 def regions(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Region]]:
-    """Two clusters that are watched, the serving one first; `scene` reinstalls ARC in them."""
+    """Two monitored clusters, the active one first; `scene` reinstalls ARC in them."""
     assets = find_assets()
     if assets is None or missing():
         pytest.skip(f"needs a real kube-apiserver: {missing()}")
@@ -43,7 +43,7 @@ def stage(regions: dict[str, Region], request: pytest.FixtureRequest) -> Iterato
 
 @pytest.fixture(scope="package")
 def plane(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
-    """A cluster that runs no jobs, with the rights to a state in it."""
+    """A cluster that runs no jobs, with the permissions for storing the daemon's state."""
     assets = find_assets()
     if assets is None:
         pytest.skip(f"needs a real kube-apiserver: {absent(folder())}")

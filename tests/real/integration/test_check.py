@@ -28,7 +28,7 @@ def check(config: Path) -> tuple[int, dict[tuple[str, str], dict[str, Any]]]:
 
 
 def of_clusters(rows: dict[tuple[str, str], dict[str, Any]]) -> dict[tuple[str, str], str]:
-    """What did not pass of the clusters' own checks."""
+    """Return the cluster checks that did not pass."""
     return {key: row["result"] for key, row in rows.items() if key[0].startswith("cluster") and row["result"] != "pass"}
 
 
@@ -44,7 +44,9 @@ def test_real_clusters_pass_with_read_only_rights(stage: Scene, tmp_path: Path) 
 
 
 @pytest.mark.parametrize("breaks", ["kill", "freeze"])
-def test_a_dead_api_server_takes_no_row_from_the_other(stage: Scene, tmp_path: Path, breaks: str) -> None:
+def test_unreachable_api_server_does_not_affect_checks_of_the_other_cluster(
+    stage: Scene, tmp_path: Path, breaks: str
+) -> None:
     config = patient(write_configuration(tmp_path, stage))
     region = stage.regions[HOME]
     getattr(region, breaks)()
@@ -60,7 +62,7 @@ def test_a_dead_api_server_takes_no_row_from_the_other(stage: Scene, tmp_path: P
 
 
 @pytest.mark.parametrize(("user", "result"), [(READER, "fail"), (ADMIN, "pass")])
-def test_rights_to_a_store_in_kubernetes_are_asked_for_and_not_used(
+def test_check_verifies_kubernetes_store_permissions_without_writing(
     stage: Scene, tmp_path: Path, user: str, result: str
 ) -> None:
     plane = stage.regions[AWAY].plane

@@ -1,6 +1,6 @@
-"""The disk under the store of a daemon in a process of its own is full: before a switch, within one, and at a start.
+"""A daemon process whose store is on a full disk: before a switch, during one, and at startup.
 
-What is held against it is what GitHub was asked to change, and what lay in the store at that moment.
+The tests check the write requests that GitHub received, and the store's contents at the time of each.
 """
 
 import json
@@ -31,7 +31,7 @@ TIMEOUT = 60.0
 
 @dataclass
 class Stage:
-    """A world, a daemon whose store lies on a disk, and everything that GitHub was asked to change.
+    """A world, a daemon whose store is on a disk, and all write requests to GitHub.
 
     Attributes:
         unwritten: requests that came while the store had no switch with that gate.
@@ -45,7 +45,7 @@ class Stage:
 
     def __post_init__(self) -> None:
         self.site.document["store"] = {"sqlite": str(self.store)}
-        # On a full disk it would be deleted, and that is room.
+        # On a full disk the recording would be deleted, which would free space.
         self.site.document["recording"] = "off"
         self.served.proxy.witness = self._asked
 
@@ -66,7 +66,7 @@ class Stage:
         return found.id
 
     def _asked(self, call: str) -> None:
-        """Look, at the moment of a request, at what is on the disk."""
+        """Check what is on the disk at the moment of a request."""
         with closing(sqlite3.connect(f"file:{self.store}?mode=ro", uri=True)) as sql:
             gates = {step.gate.group for (body,) in sql.execute(RUNNING) for step in decode(Intent, body).steps}
         if not any(f"/runner-groups/{self.group(name)}" in call and group_name(name) in gates for name in (HOME, AWAY)):
@@ -78,9 +78,9 @@ class Stage:
         return daemon
 
     def fill(self) -> None:
-        """The disk is full, and what SQLite keeps of its own is of no use.
+        """Fill the disk, and keep SQLite from reusing the space that it already has.
 
-        A user reads the store (a backup), so that its log can't be restarted where room is left in it.
+        An open reader, such as a backup, prevents SQLite from restarting its log and overwriting it.
         """
         assert self.site.daemon is not None
         reader = self.stack.enter_context(closing(sqlite3.connect(f"file:{self.store}?mode=ro", uri=True)))
@@ -113,7 +113,7 @@ class Stage:
         return entries
 
     def ended_once(self, *kinds: str, before: list[dict[str, object]]) -> None:
-        """These switches are done, each has one end in history, and nothing that was there is gone."""
+        """Assert that these switches are done, each ends once in the history, and no earlier entry is lost."""
         self.site.until(lambda found: ("StoreUnwritable" not in codes(found) and not found.running) or None, TIMEOUT)
         status = self.site.until(lambda found: found if len(found.switches) == len(kinds) else None)
         assert [(one.kind, one.outcome) for one in reversed(status.switches)] == [(kind, "done") for kind in kinds]
@@ -145,7 +145,7 @@ def stage(disk: Disk, tmp_path: Path) -> Iterator[Stage]:
         assert site.daemon is None or "Traceback" not in site.daemon.output()
 
 
-def test_full_before_a_switch_nothing_is_begun_until_there_is_room(stage: Stage) -> None:
+def test_full_disk_blocks_a_failover_until_space_is_freed(stage: Stage) -> None:
     stage.start()
     before = stage.history()
     stage.fill()
@@ -168,7 +168,7 @@ def held_by_the_store(status: StatusDocument) -> bool | None:
 
 
 @pytest.mark.parametrize("ends", [False, True], ids=["it lives on", "killed and started anew"])
-def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, ends: bool) -> None:
+def test_full_disk_during_a_switch_pauses_it_until_space_is_freed(stage: Stage, *, ends: bool) -> None:
     daemon = stage.start()
     before = stage.history()
     with stage.served.rule(f"PUT .*/runner-groups/{stage.group(AWAY)}/", delay=TIMEOUT) as held:
@@ -177,7 +177,7 @@ def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, en
         poll(lambda: held.hits, stage.site.diagnostics)
         stage.fill()
     status = stage.reported_unwritable()
-    # The target was opened; that it was can't be written down, and so the source stays open.
+    # The target was opened, but that can't be stored, so the source stays open.
     assert stage.served.serving() == {HOME, AWAY}
     assert HOME not in stage.writes
     (running,) = stage.site.later().running
@@ -214,7 +214,7 @@ def test_restart_on_a_full_disk_keeps_monitoring_and_commands_fail_in_one_line(s
     assert stage.site.stop() == 0
 
 
-def test_full_before_the_first_start_it_ends_with_one_line(stage: Stage) -> None:
+def test_full_disk_at_first_start_exits_with_a_one_line_error(stage: Stage) -> None:
     if isinstance(stage.disk, Limit):
         pytest.skip("a limit from outside comes after the start")
     stage.disk.fill(0)

@@ -71,7 +71,7 @@ def test_everything_is_read_with_read_only_rights_and_adopted(stage: Scene, daem
     [(False, True), (True, False)],
     ids=["the-newcomer-loses", "the-serving-one-loses"],
 )
-def test_a_session_conflict_is_named_within_a_few_polls_and_nothing_is_switched(
+def test_session_conflict_is_reported_within_a_few_polls_without_a_switch(
     stage: Scene, daemon: Daemon, serving_one_loses: bool, termination_message: bool
 ) -> None:
     daemon.until(all_healthy, "all is well")
@@ -100,9 +100,7 @@ def test_a_session_conflict_is_named_within_a_few_polls_and_nothing_is_switched(
 
 
 @pytest.mark.parametrize("stage", [("0.14.2", 0), ("0.15.0", 2)], ids=["0.14.2", "0.15.0-warm"], indirect=True)
-def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_command(
-    stage: Scene, daemon: Daemon
-) -> None:
+def test_region_outage_fails_over_and_the_printed_command_fails_back(stage: Scene, daemon: Daemon) -> None:
     daemon.until(all_healthy, "all is well")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "jobs run in the serving region")
     stage.dark(HOME)
@@ -141,7 +139,7 @@ def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_c
 
 
 @pytest.mark.parametrize("cut", ["freeze", "kill"])
-def test_a_region_that_only_we_cannot_see_is_not_left(stage: Scene, daemon: Daemon, cut: str) -> None:
+def test_unreachable_region_that_still_runs_jobs_does_not_fail_over(stage: Scene, daemon: Daemon, cut: str) -> None:
     daemon.until(all_healthy, "all is well")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "jobs run in the serving region")
     getattr(stage.regions[HOME], cut)()
@@ -193,7 +191,7 @@ def test_a_daemon_killed_in_the_middle_of_a_switch_finishes_it_once(stage: Scene
 
 
 def all_healthy(status: StatusDocument) -> StatusDocument | None:
-    """All is read, adopted and well, a job was seen to start, and the standby is proven ready."""
+    """Return the status if all is read, adopted and healthy, a job has started, and the standby is ready."""
     members = pool(status).members
     steady = all(one.verdict.health == one.verdict.seen == "healthy" for one in members)
     ready = status.leader and pool(status).epoch is not None and members[1].ready and members[0].last_job_at
@@ -205,24 +203,24 @@ def cluster(status: StatusDocument, name: str) -> ClusterDoc:
 
 
 def lacks(status: StatusDocument, source: str, part: str, right: str) -> bool:
-    """A part of a source was not read for want of a right, which is named."""
+    """Return whether a part of a source is unread because of a missing permission, which the status names."""
     return any((one.source, one.part) == (source, part) and right in one.reason for one in status.observer.gaps)
 
 
 def running_runners(status: StatusDocument, region: str) -> int:
-    """As ARC's own counters in the cluster have it."""
+    """Return the number of running runners according to ARC's counters in the cluster."""
     counters = member(status, region).runner_set
     return counters.running if counters else 0
 
 
 def runs_jobs(status: StatusDocument, region: str) -> bool:
-    """Jobs have been seen to start there, of late, and run there now."""
+    """Return whether jobs have recently started in the region, and are running there now."""
     one = member(status, region)
     return bool(one.runners and one.runners.busy and one.last_job_at and status.at - one.last_job_at < 5)
 
 
 def explained(status: StatusDocument) -> FindingDoc | None:
-    """The finding that names the conflict, with both places and the listener's own words as evidence."""
+    """Return the conflict's finding, if its evidence has both clusters and the listener's log line."""
     finding = found(status, "DuplicateScaleSet")
     texts = [item.text for item in finding.evidence] if finding else []
     places = any(f"cluster {HOME}" in text and f"cluster {AWAY}" in text for text in texts)
@@ -230,7 +228,7 @@ def explained(status: StatusDocument) -> FindingDoc | None:
 
 
 def returned(status: StatusDocument, region: str, since: float) -> bool:
-    """It was read after that instant, has no jobs left from before, and is ready, but for its fence."""
+    """Return whether the region was read after ``since``, has no old jobs, and is ready except for its fence."""
     one, read_at = member(status, region), cluster(status, region).observed_at
     if read_at is None or read_at < since:
         return False
@@ -245,13 +243,13 @@ def ended(status: StatusDocument) -> SwitchDoc | None:
 
 
 def untouched(stage: Scene, status: StatusDocument) -> bool:
-    """Nothing was sent to GitHub, nothing is wanted other than at first, and no switch was ever written down."""
+    """Return whether nothing was sent to GitHub, the desired state is unchanged, and no switch was stored."""
     at_rest = not stage.landed and stage.serving() == {HOME} and not status.running and not status.switches
     return at_rest and (pool(status).epoch, pool(status).open) == (0, [HOME])
 
 
 def opened_then_shut(stage: Scene) -> bool:
-    """GitHub was changed twice: the standby's group was opened, and after that the other one was shut."""
+    """Return whether GitHub had exactly two changes: the standby's group was opened, then the other one closed."""
     ids = stage.github(lambda world: {one.name: one.id for one in world.github.groups.all()})
     paths = [f"/orgs/acme/actions/runner-groups/{ids[f'arc-{name}']}/repositories" for name in (AWAY, HOME)]
     return [(one.method, one.path) for one in stage.landed] == [("PUT", path) for path in paths]

@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("scaleset")]
 
 @pytest.fixture
 def stage(stage: Scene) -> Scene:
-    """The process in the real cluster is to be the one that holds the session."""
+    """Prepare a scene in which the process in the real cluster will hold the session."""
     stage.github(lambda world: world.workloads[SCALE_SET].stop())
     until(lambda: stage.github(lambda world: not world.jobs.live()), "the jobs of before have ended")
     stage.start("listener_evicted", cluster=HOME, scale_set=SCALE_SET)
@@ -48,7 +48,7 @@ def runner_set(region: Region, namespace: str) -> dict[str, dict[str, str]]:
 
 
 def explained(status: StatusDocument) -> FindingDoc | None:
-    """The conflict, with both places, and the words of the process as evidence."""
+    """Return the conflict's finding, if its evidence has the process's log line."""
     finding = found(status, "DuplicateScaleSet")
     texts = [item.text for item in finding.evidence] if finding else []
     return finding if any("already has an active session" in text for text in texts) else None

@@ -1,7 +1,7 @@
 """Two daemon processes lose their leader during a switch, in several ways.
 
-Their state is at a real API server, GitHub is simulated and served over HTTP; what is held against them is the log of
-requests that changed something there.
+Their state is on a real API server, and GitHub is simulated and served over HTTP. The tests check GitHub's log of
+write requests.
 """
 
 import asyncio
@@ -51,7 +51,7 @@ class Stage:
     sites: list[Site] = field(default_factory=list)
 
     def add(self, *, through: Wire | None = None, token: str = "", timing: Mapping[str, str] = TIMING) -> Site:
-        """One more replica, its daemon started."""
+        """Add a replica, and start its daemon."""
         place = self.folder / f"site-{len(self.sites)}"
         place.mkdir()
         kubeconfig = self.plane.kubeconfig(place / "management", STATE)
@@ -78,7 +78,7 @@ class Stage:
         return first, second
 
     def ask(self, site: Site, to: str = AWAY) -> Process:
-        """A person asks for a switchover, in a process that waits for its end."""
+        """Request a switchover as an operator, in a process that waits for its end."""
         words = ("switchover", "linux", "--to", to, "--reason", "upgrade", "--yes", "--config", str(site.config))
         asking = Process(words, site.folder / f"ask-{to}.log")
         self.stack.callback(lambda: None if asking.ended else asking.kill())
@@ -86,13 +86,13 @@ class Stage:
 
     @contextmanager
     def refused(self, cluster: str, *, delay: float = 0.0, token: str = "") -> Iterator[None]:
-        """GitHub takes no change of this cluster's group: 503, after ``delay`` seconds."""
+        """Make GitHub reject changes to this cluster's group with a 503, after ``delay`` seconds."""
         number = self.served.do(lambda world: _group(world, cluster))
         with self.served.rule(f"PUT .*/runner-groups/{number}/", 503, delay=delay, token=token):
             yield
 
     def switches(self) -> tuple[Intent, ...]:
-        """What the store has, read as one more process would."""
+        """Return the stored switches, read as another process would."""
         access = ManagementAccess("arc-monitor", self.name, str(self.plane.kubeconfig(self.folder / "eye", STATE)))
 
         async def read() -> tuple[Intent, ...]:
@@ -111,11 +111,11 @@ class Stage:
         poll(lambda: any(one.running and one.phase is phase for one in self.switches()), lambda: str(self.switches()))
 
     def lease(self) -> str:
-        """Who holds it."""
+        """Return the holder of the lease."""
         return str(self._lease()["holderIdentity"])
 
     def renewed_at(self) -> float:
-        """When it was renewed last."""
+        """Return when the lease was last renewed."""
         return datetime.fromisoformat(self._lease()["renewTime"]).timestamp()
 
     def _lease(self) -> dict[str, Any]:
@@ -165,7 +165,7 @@ def test_a_leader_killed_in_this_phase_is_replaced_and_the_switch_is_finished(st
     first, second = stage.pair()
     with ExitStack() as held:
         if phase is Phase.VERIFYING:
-            # No job starts at the target, so that the switch stays there; it began while the target was well.
+            # No job starts at the target, so the switch stays in this phase; it began while the target was healthy.
             refusal = held.enter_context(ExitStack())
             refusal.enter_context(stage.refused(AWAY))
             stage.ask(first)
@@ -188,7 +188,7 @@ def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: Stag
         stage.reaches(Phase.SHUTTING)
         first.daemon.send_signal(signal.SIGSTOP)
     stage.finished(second)
-    # Meanwhile a person goes back: what the frozen one was about to do would now shut what serves.
+    # Meanwhile an operator switches back, so the frozen leader's next write would close the active member.
     assert second.run("switchover", "linux", "--to", HOME, "--reason", "back", "--yes").code == 0
     landed = stage.landed()
     first.daemon.send_signal(signal.SIGCONT)
@@ -198,7 +198,7 @@ def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: Stag
     assert stage.served.serving() == {HOME}
 
 
-def test_a_leader_cut_off_from_github_keeps_leading_and_goes_on(stage: Stage) -> None:
+def test_leader_cut_off_from_github_keeps_the_lease_and_finishes_the_switch(stage: Stage) -> None:
     token = stage.served.do(lambda world: world.github.add_token("its-own").value)
     first, second = stage.pair(token=token)
     holder = stage.lease()
@@ -233,7 +233,7 @@ def test_a_leader_cut_off_from_the_store_stops_before_the_other_begins(stage: St
         first.later()
     stage.finished(second)
     assert not first.until(lambda status: None if status.leader else status).leader
-    # The source's gate is written by the other, and so not before the cut one's lease had run out.
+    # The other replica writes the source's gate, so only after the old leader's lease has expired.
     assert stage.landed()[-1][0] > renewed_at + LEASE
 
 
@@ -250,7 +250,7 @@ def test_a_stopped_switch_pauses_between_two_steps(stage: Stage, number: signal.
         first.daemon.send_signal(number)
         poll(lambda: "stopping" in (first.folder / "daemon.log").read_text("utf-8"), first.diagnostics)
     assert first.daemon.wait() == 0
-    # The request that was under way is read back and written down; the next step is the next leader's.
+    # The request in flight is read back and stored; the next step is left to the next leader.
     (switch,) = stage.switches()
     assert (switch.phase, switch.running) == (Phase.SHUTTING, True)
     assert stage.served.serving() == {HOME, AWAY}

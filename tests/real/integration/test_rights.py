@@ -57,7 +57,7 @@ def cluster(status: StatusDocument) -> ClusterDoc:
     return status.regions[0].clusters[0]
 
 
-def test_with_all_of_them_everything_is_read(site: Site) -> None:
+def test_shipped_permissions_are_enough_to_read_everything(site: Site) -> None:
     code, rows = site.check()
 
     assert {name: row["text"] for name, row in rows.items() if row["result"] != "pass"} == {}
@@ -75,7 +75,7 @@ def test_with_all_of_them_everything_is_read(site: Site) -> None:
 
 
 @pytest.mark.parametrize(("group", "resource", "verb"), rights(), ids=lambda part: part or "core")
-def test_each_is_needed_and_named_where_it_is_missing(site: Site, group: str, resource: str, verb: str) -> None:
+def test_each_missing_permission_fails_the_check_and_is_named(site: Site, group: str, resource: str, verb: str) -> None:
     with site.region.without_right(resource, verb):
         code, rows = site.check()
 
@@ -89,7 +89,7 @@ def test_each_is_needed_and_named_where_it_is_missing(site: Site, group: str, re
 
 
 def state_rights() -> list[tuple[str, str, str]]:
-    """Every single right to the state in Kubernetes."""
+    """Return each permission that the store in Kubernetes needs."""
     return single(state_rules())
 
 
@@ -114,12 +114,12 @@ def store(site: Site) -> StoreSettings:
 
 
 def tried(store: StoreSettings) -> Tried:
-    """What the preflight finds of the store."""
+    """Return the preflight's result for the store."""
     return asyncio.run(store_tried(store, request_timeout=10, limit=30))
 
 
 @pytest.mark.parametrize(("group", "resource", "verb"), state_rights(), ids=lambda part: part or "core")
-def test_each_right_to_the_state_is_named_where_it_is_missing(
+def test_each_missing_store_permission_is_named(
     site: Site, store: StoreSettings, group: str, resource: str, verb: str
 ) -> None:
     fewer = [

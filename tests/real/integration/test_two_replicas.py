@@ -63,7 +63,7 @@ def test_a_killed_leader_is_replaced_and_commands_reach_the_new_one(
         assert lease["leaseTransitions"] == 1
         assert second.run("unpause", "linux").code == Exit.OK
 
-        # Told to stop, the last one gives the lease up at its very end.
+        # On SIGTERM, the last replica releases the lease just before it exits.
         assert follower.end() == 0
         assert plane.request("GET", LEASE)["spec"]["holderIdentity"] == ""
         names = {item["metadata"]["name"] for item in plane.request("GET", OURS)["items"]}

@@ -1,4 +1,4 @@
-"""The API server that other tests stand on: what an observer of it sees when ARC and a kubelet are played there."""
+"""The API server that other tests rely on, as a client sees it with a simulated ARC and kubelet."""
 
 import re
 import time
@@ -51,7 +51,7 @@ def see(plane: ControlPlane, path: str) -> Any:
 
 
 def one(plane: ControlPlane, collection: str, name: str) -> Any:
-    """One object as the daemon's user may see it: out of a list, for it may get none by name."""
+    """Return one object from a list, because the daemon's user may not get objects by name."""
     [found] = see(plane, f"{collection}?fieldSelector=metadata.name={name}")["items"]
     return found
 
@@ -146,14 +146,14 @@ def test_a_group_change_can_leave_an_orphan(plane: ControlPlane, arc: Arc) -> No
         ("GET", "/api/v1/nodes"),
     ],
 )
-def test_the_reader_may_read_and_no_more(plane: ControlPlane, method: str, path: str) -> None:
+def test_reader_is_refused_requests_beyond_its_role(plane: ControlPlane, method: str, path: str) -> None:
     assert see(plane, f"{SYSTEMS}/pods")["kind"] == "PodList"
     with pytest.raises(Refused) as refused:
         plane.request(method, path, {} if method == "PATCH" else None, user=READER)
     assert refused.value.status == 403
 
 
-def test_the_kubeconfig_is_an_ordinary_one(plane: ControlPlane, tmp_path: Path) -> None:
+def test_kubeconfig_has_the_server_and_token_and_is_private(plane: ControlPlane, tmp_path: Path) -> None:
     path = plane.kubeconfig(tmp_path / "config", context="east")
     config = yaml.safe_load(path.read_text("utf-8"))
 

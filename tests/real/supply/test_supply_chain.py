@@ -1,4 +1,4 @@
-"""What is shipped: the same bytes from the same tree, an SBOM of what is locked, an audit that never passes unseen."""
+"""Release artifacts: reproducible builds, an SBOM of the locked packages, and an audit that never passes silently."""
 
 import hashlib
 import json
@@ -29,7 +29,7 @@ BIN = Path(sys.executable).parent
 
 
 def build(folder: Path, *, at: float) -> dict[str, str]:
-    """Source archive and wheel of a copy of the tree, whose files are of another time; their hashes by name."""
+    """Build the sdist and wheel from a copy of the tree with other timestamps; return their hashes by name."""
     tree = folder / "tree"
     ignored = shutil.ignore_patterns(".venv", ".git", "__pycache__", "dist", "build", ".*_cache", ".hypothesis")
     shutil.copytree(ROOT, tree, ignore=ignored)

@@ -61,7 +61,7 @@ def standby() -> Stage:
 
 
 def with_a_guest() -> Stage:
-    """A user has let a repository into the standby."""
+    """Return a stage in which a user has added a repository to the standby's group."""
     return Stage(Path(), groups=Groups({SOURCE: image(SOURCE, WEB, CANARY), TARGET: image(TARGET, API, CANARY)}))
 
 
@@ -80,7 +80,7 @@ def fence_first() -> Stage:
 
 @dataclass(frozen=True)
 class Case:
-    """A switch of some kind, and what was switched before it."""
+    """A kind of switch, and the switch that precedes it, if any."""
 
     kind: SwitchKind
     course: Course
@@ -130,7 +130,7 @@ def jobs(stage: Stage) -> Assessment:
 
 
 async def stopped_in(case: Case, stage: Stage, phase: Phase) -> Intent:
-    """The case, carried on until it is in a phase."""
+    """Start the case's switch, and advance it until it reaches a phase."""
     process = stage.process()
     intent = await process.starter.begin(await case.wanted(stage, process), cause(case.kind))
     while intent.phase is not phase:
@@ -149,7 +149,7 @@ async def carry(stage: Stage, intent: Intent, *, proven: bool = True) -> Intent:
 
 
 def shut(stage: Stage, ref: GateRef) -> None:
-    """Terraform, or a person, leaves the canaries alone in."""
+    """Remove all repositories but the canary from a gate, as Terraform or an operator might."""
     stage.groups.images[ref] = image(ref, CANARY)
 
 

@@ -6,11 +6,11 @@ from monitor.act.plan import Cause
 from monitor.model.switch import Intent
 
 ENOUGH = 12
-"""Cycles within which a switch that nothing hinders must have ended."""
+"""Cycles within which an unblocked switch must have ended."""
 
 
 async def settle(stage: Stage, *, job: bool = True) -> Intent:
-    """Let a fresh process carry the running intent to its end."""
+    """Run the current intent to its end in a new process."""
     process = stage.process()
     try:
         (intent,) = await process.store.running()

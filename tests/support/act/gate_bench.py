@@ -1,4 +1,4 @@
-"""Every gate strategy over the simulated GitHub, two members each: what the shared contract is held against."""
+"""Every gate strategy on the simulated GitHub, with two members each, for the tests of the shared contract."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
@@ -45,14 +45,14 @@ class Interrupted:
 
 @dataclass
 class Bench:
-    """One strategy at work: the gate of the member in ``EU``, which is open, and the one in ``US``, which is shut.
+    """One strategy under test, with an open gate for the member in ``EU`` and a closed one for the member in ``US``.
 
     Attributes:
         refs: the gates by cluster.
-        access: what a switch carries.
-        serves: GitHub's truth, whether jobs reach the member in a cluster; not the daemon's belief.
-        disturb: something that an administrator does to what the gates share, and that every write must leave alone.
-        undisturbed: whether that still holds.
+        access: the repositories or organisations that a switch transfers.
+        serves: whether jobs reach the member in a cluster, according to GitHub and not to the daemon.
+        disturb: makes an administrator's change to what the gates share. Every write must preserve it.
+        undisturbed: whether that change is still in place.
     """
 
     world: World

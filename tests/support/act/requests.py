@@ -23,7 +23,7 @@ async def ask(
     dry_run: bool = False,
     name: str = "r-1",
 ) -> Request:
-    """Submit a request and let the leader serve it and carry on what it began, until it is answered."""
+    """Submit a request, and run the leader and any switch that it starts until the request is answered."""
     process = stage.process()
     try:
         request = Request(name, verb, "ann", NOW, target, arguments or {}, dry_run)
@@ -44,7 +44,7 @@ async def ask(
 
 
 async def serve(stage: Stage, process: Process, commands: Commands | None = None) -> None:
-    """One turn, of a leader that has just begun unless it is given."""
+    """Run one turn of the leader. Without ``commands``, the leader has just started."""
     assessment = stage.assessment(job_at=stage.clock.now())
     situation = replace(stage.scene.with_states(), proposals=await process.store.proposals())
     decisions = decide(stage.fleet, assessment, situation, NOW)

@@ -29,7 +29,7 @@ PLANNED = Cause(SwitchKind.SWITCHOVER, "ann", "upgrade", "Planned", automatic=Fa
 
 
 class Killed(BaseException):
-    """The process is gone; nothing in it may catch this."""
+    """Simulates the death of the process. The daemon's code must not catch it."""
 
 
 @dataclass
@@ -47,7 +47,7 @@ class Fuse:
 
 @dataclass
 class Groups:
-    """GitHub's side: what landed, whoever sent it."""
+    """GitHub's runner groups, and the calls that took effect, from any sender."""
 
     images: dict[GateRef, GateImage]
     landed: list[tuple[GateRef, Call, Mapping[GateRef, GateImage]]] = field(default_factory=list)
@@ -63,7 +63,7 @@ class Groups:
 
 
 def applied(image: GateImage, call: Call) -> GateImage:
-    """What GitHub makes of a call."""
+    """Return the gate after GitHub has applied a call."""
     body = call.body or {}
     if call.method == "PUT":
         known = {repository.id: repository for repository in (WEB, API, CANARY, *image.repositories)}
@@ -75,7 +75,7 @@ def applied(image: GateImage, call: Call) -> GateImage:
 
 
 class FakeGate:
-    """The real strategy's pure half over ``Groups``; each call may be the process's last."""
+    """The real strategy's pure functions on top of ``Groups``. The process may be killed at each call."""
 
     def __init__(self, groups: Groups, fuse: Fuse) -> None:
         self.groups, self.fuse = groups, fuse
@@ -114,7 +114,7 @@ class FakeGate:
 
 @dataclass
 class Moves:
-    """The moves from phase to phase that were stored, each with its switch's course."""
+    """The stored phase transitions, each with its switch's course."""
 
     made: set[tuple[Phase, Phase, Course]] = field(default_factory=set)
 
@@ -130,7 +130,7 @@ class FusedStore(SqliteStore):
 
     @classmethod
     def after(cls, held: SqliteStore | None, clock: FakeClock) -> "FusedStore":
-        """A store for the next process, on what the ones before left."""
+        """Return a store for the next process, with the data of the previous ones."""
         fresh = cls.in_memory(clock)
         return fresh if held is None else cls(":memory:", clock, held._connection, None)
 
@@ -161,7 +161,7 @@ class FusedStore(SqliteStore):
 
 
 class Held:
-    """A lease that is held for as long as a test says."""
+    """A lease whose remaining time the test controls."""
 
     def __init__(self, seconds: float = 60.0) -> None:
         self.seconds = seconds
@@ -178,7 +178,7 @@ class Held:
 
 @dataclass
 class Process:
-    """One life of the daemon's acting half."""
+    """The components of one daemon process that carry out switches."""
 
     store: FusedStore
     starter: SwitchStarter
@@ -222,22 +222,22 @@ class Stage:
         return Process(store, SwitchStarter(self.fleet, store, gates, self.clock), executor, gate)
 
     def commands(self, process: Process) -> Commands:
-        """What answers operators' requests in a process."""
+        """Return the handler of operators' requests for a process."""
         return Commands(self.fleet, process.store, process.starter, process.executor, self.clock)
 
     def guard(self, store: SqliteStore) -> Guard:
-        """What is checked before each write."""
+        """Return the guard that is checked before each write."""
         return Guard(self.fleet, store, self.lease, lambda: self.stopped)
 
     async def adopt(self) -> None:
-        """Write down what is open now, as the daemon does when it first sees a pool."""
+        """Store which gates are open now, as the daemon does when it first sees a pool."""
         process = self.process()
         for state in self.scene.states.values():
             await process.store.save_pool(state, expected_epoch=None)
         await process.store.close()
 
     async def carry_on(self, process: Process, intent: Intent, assessment: Assessment) -> Intent:
-        """Take a switch as far as it goes without any time passing, as the daemon's cycles at once do."""
+        """Advance a switch as far as possible without time passing, as the daemon's immediate cycles do."""
         while intent.running and (after := await process.executor.advance(intent, assessment)) is not intent:
             intent = after
         return intent

@@ -23,8 +23,8 @@ class Inbox:
     """One server with a path for each receiver.
 
     Attributes:
-        came: what was taken, by path.
-        asked: how often a path was asked, whatever it answered.
+        came: the accepted requests, by path.
+        asked: the number of requests to each path, whatever the response.
     """
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ class Inbox:
                 self.end_headers()
 
             def log_message(self, *_: object) -> None:
-                """Say nothing."""
+                """Suppress the request log."""
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self._server.daemon_threads = True
@@ -57,11 +57,11 @@ class Inbox:
         self.url = f"http://127.0.0.1:{self._server.server_address[1]}"
 
     def mood(self, path: str, mood: Mood) -> None:
-        """Answer otherwise from now on."""
+        """Change how a path responds."""
         self._moods[path] = mood
 
     def take(self, path: str, body: Any) -> int | None:
-        """Take a request in; the status to answer with, None for no answer."""
+        """Handle a request; return the response status, or None for no response."""
         mood = self._moods[path]
         self.asked[path] += 1
         if mood is Mood.HEALTHY:

@@ -1,4 +1,4 @@
-"""The demo's story, a GitHub incident, a blind observer and a daemon that is gone, under the eyes of a real Prometheus.
+"""The demo's story, a GitHub incident, unreachable clusters and a stopped daemon, monitored by a real Prometheus.
 
 Three Alertmanagers use the shipped example. One gets alerts from Prometheus, one from the daemon, one from both.
 The rules and the example run at the speed of the demo.
@@ -58,7 +58,7 @@ class Theatre:
         address: of the daemon's page.
         hooks: where the daemon takes GitHub's webhooks.
         moments: when each act began and ended.
-        seen: what held at a step, by its name.
+        seen: what was observed at a step, by name.
         narration: the demo's output.
         log: of the daemon.
     """
@@ -148,7 +148,7 @@ class Listener(Narrator):
 
 
 def conflict_named(theatre: Theatre) -> None:
-    """By the rules, and by the daemon; the peer that was away learns it when it is back."""
+    """Wait for the conflict alert from the rules and the daemon. The stopped peer gets it after it starts again."""
     until(lambda: "ArcMonitorSessionConflict" in theatre.both.firing(), "a push", theatre.diagnostics)
     theatre.pushed.start()
     theatre.fires("ArcMonitorSessionConflict")
@@ -157,7 +157,7 @@ def conflict_named(theatre: Theatre) -> None:
 def failed_over(theatre: Theatre) -> None:
     """Wait for the alert and runner diagnosis of the failed region, then let the broken receivers recover."""
     theatre.fires("ArcMonitorMemberFailed")
-    # Runners are asked once they have been short for half a minute, whatever the speed.
+    # The daemon diagnoses runners after a shortage of half a minute, whatever the speed.
     until(
         lambda: theatre.prometheus.query("arc_monitor_runner_troubles"), "why runners do not come", theatre.diagnostics
     )
@@ -193,7 +193,7 @@ STEPS: Mapping[str, Callable[[Theatre], None]] = {
 
 
 async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
-    """GitHub answers with errors and says so, and every listener loses its session: one ticket."""
+    """Make GitHub return errors, declare an incident and drop every listener's session. Expect one ticket."""
     faults = stage.world.faults
     narrator.act(GITHUB)
     before = len(theatre.box.came["/both/page"])
@@ -205,7 +205,7 @@ async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
     theatre.seen[GITHUB] = (theatre.both.heard(), theatre.both.heard(severity="ticket"), theatre.both.inhibited())
     faults.clear_all()
     await asyncio.to_thread(theatre.over, *OF_THE_INCIDENT)
-    # A blind observer inhibits the rest, and of an inhibited alert Alertmanager does not send the end either.
+    # ObserverBlind inhibits the other alerts, and Alertmanager does not send the resolution of an inhibited alert.
     ended = ("ArcMonitorGitHubUnwell", "resolved")
     await asyncio.to_thread(
         until, lambda: ended in theatre.notified("/both/ticket"), "the end is sent", theatre.diagnostics
@@ -214,7 +214,7 @@ async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
 
 
 async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
-    """The daemon reaches no cluster: it is us, and one ticket says so, as jobs run."""
+    """Make all clusters unreachable. Jobs still run, so expect one ticket that points at the monitor itself."""
     narrator.act(BLIND)
     before = len(theatre.box.came["/both/page"])
     stage.world.faults.start("api_slow", cluster=HOME, seconds=2.5)
@@ -261,7 +261,7 @@ async def asked(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
 
 
 async def _granted(stage: Stage, *arguments: str) -> None:
-    """Ask again while it is refused: on a slow machine a verdict is held for longer, and a drill waits for all."""
+    """Retry a refused command. On a slow machine verdicts take longer to clear, and a drill waits for all of them."""
     deadline = time.monotonic() + TIMEOUT
     code, printed = await stage.command(*arguments)
     while code and time.monotonic() < deadline:
@@ -300,7 +300,7 @@ async def _play(theatre: Theatre) -> None:
 
 def _configuration(theatre: Theatre) -> dict[str, Any]:
     """Return a configuration with every source and every receiver; one peer hangs forever."""
-    # Drills are due at another time of the day: this one is asked for.
+    # Scheduled drills are due at another time of day, so this one is requested.
     later = (time.gmtime(time.time() + 12 * 3600).tm_hour, time.gmtime(time.time() + 13 * 3600).tm_hour)
     (theatre.folder / "hook").write_text(SECRET)
     (theatre.folder / "slack").write_text(f"{theatre.box.url}/slack")
@@ -324,7 +324,7 @@ def _configuration(theatre: Theatre) -> dict[str, Any]:
 
 @contextmanager
 def played(folder: Path) -> Iterator[Theatre]:
-    """Play everything; Prometheus and the Alertmanagers still run, for what is to be asked of them."""
+    """Play everything, and keep Prometheus and the Alertmanagers running for queries."""
     (folder / "rules.yaml").write_text(yaml.safe_dump(rules(SPEED)))
     with ExitStack() as stack:
         box = stack.enter_context(inbox())

@@ -19,7 +19,7 @@ def panels() -> Iterator[tuple[str, dict[str, Any]]]:
 
 
 def substituted(expr: str, **variables: str) -> str:
-    """A query as Grafana would send it; ``variables`` are its own ones for a stretch of time, without their ``$__``."""
+    """Return a query as Grafana would send it. ``variables`` are its built-in time variables, without ``$__``."""
     for name, value in (VARIABLES | {f"$__{name}": value for name, value in variables.items()}).items():
         expr = expr.replace(name, value)
     return expr

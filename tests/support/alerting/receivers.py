@@ -17,13 +17,13 @@ NOW = samples.NOW
 
 
 def at_once(status: Status) -> Status:
-    """The same with cycles of no length, so that what is new does not wait for more of the same fault."""
+    """Return the status with a cycle of 0 s, so that a new alert is not delayed to group it with related ones."""
     fleet = status.fleet
     return replace(status, fleet=replace(fleet, timing=replace(fleet.timing, cycle=0.0)))
 
 
 def without_patience(status: Status) -> Status:
-    """The same with pools for which no fault has to last."""
+    """Return the status with ``confirm_after`` set to 0 for every pool."""
     fleet = status.fleet
     pools = {name: replace(one, policy=replace(one.policy, confirm_after=0.0)) for name, one in fleet.pools.items()}
     return replace(status, fleet=replace(fleet, pools=pools))
@@ -77,7 +77,7 @@ class Sender:
         self._ledger = Ledger(RESEND)
 
     async def cycle(self, status: Status, now: float | None = None, *, settle: bool = True) -> None:
-        """One cycle, at ``now`` where that is not the status' own time."""
+        """Run one cycle, at ``now`` if given and otherwise at the time of the status."""
         at = status.at if now is None else now
         alerts = alerts_of(status, self.labels, at)
         updates = self._ledger.update(alerts, at)

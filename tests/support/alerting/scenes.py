@@ -1,4 +1,4 @@
-"""What no scenario file lasts long enough for, or what is about the daemon itself: causes of the remaining alerts."""
+"""Causes of the remaining alerts: those that take longer than any scenario file, or concern the daemon itself."""
 
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
@@ -19,7 +19,7 @@ MINUTE, HOUR = 60.0, 3600.0
 SLOW: Mapping[str, object] = {
     "timing": {"poll": "60s", "cycle": "30s", "lease": "120s", "quiet_start": "3m", "freshness": "3m"}
 }
-"""For what takes hours: a poll a minute."""
+"""Timing for situations that take hours: one poll per minute."""
 
 
 @dataclass
@@ -35,11 +35,11 @@ class Stage:
         return Rig(self.folder, **options)
 
     async def run(self, rig: Rig, seconds: float) -> None:
-        """Let it run, and scrape it."""
+        """Run the rig, and scrape it."""
         await rig.run(seconds, watch=self.scraped.see)
 
     async def ask(self, rig: Rig, verb: Verb, target: str, **arguments: str) -> None:
-        """What an operator asks for, as the command writes it down."""
+        """Store an operator's request, as the command does."""
         now = rig.clock.now()
         await rig.store.submit(Request(f"r-{now:.0f}", verb, "ann", now, target, arguments))
 

@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager as processes of their own on loopback, and what they answer."""
+"""Prometheus and Alertmanager as separate processes on loopback, and clients for their APIs."""
 
 import json
 import shutil
@@ -17,7 +17,7 @@ import pytest
 from monitor.sim.server import HOST, held_port
 
 TIMEOUT: Final = 60.0
-"""Seconds after which a condition is given up; a busy machine needs a tenth of that."""
+"""Seconds to wait for a condition; a busy machine needs a tenth of that."""
 
 Alert: TypeAlias = dict[str, Any]
 
@@ -47,7 +47,7 @@ def get(url: str) -> Any:
 
 
 class Server:
-    """A program that listens; it can be ended and started again.
+    """A server process that can be stopped and restarted.
 
     Attributes:
         address: host:port where it listens.
@@ -74,7 +74,7 @@ class Server:
         return self._process is not None
 
     def start(self) -> None:
-        """Start it and wait until it says that it is ready."""
+        """Start the server, and wait until it reports ready."""
         with self._log.open("ab") as log:
             self._process = subprocess.Popen(self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         until(lambda: _answers(self.url + self.ready), f"{self.names[0]} is ready", self.diagnostics)
@@ -100,7 +100,7 @@ def _answers(url: str) -> bool:
 
 
 class Prometheus(Server):
-    """One that runs."""
+    """A running Prometheus."""
 
     ready = "/-/ready"
     names = ("prometheus",)
@@ -115,7 +115,7 @@ class Prometheus(Server):
         return found
 
     def between(self, expr: str, start: float, end: float) -> list[Any]:
-        """What a query finds at any time between, as a panel asks for it."""
+        """Return the result of a range query, as a panel sends it."""
         step = max(0.5, (end - start) / 500)
         found: list[Any] = self.get("/api/v1/query_range", query=expr, start=start, end=end, step=step)["result"]
         return found
@@ -126,7 +126,7 @@ class Prometheus(Server):
 
 
 class Alertmanager(Server):
-    """One that runs, without peers."""
+    """A running Alertmanager without peers."""
 
     ready = "/-/ready"
     names = ("prometheus-alertmanager", "alertmanager")
@@ -149,7 +149,7 @@ class Alertmanager(Server):
         }
 
     def inhibited(self) -> set[str]:
-        """The names of the alerts that another one keeps quiet."""
+        """Return the names of the inhibited alerts."""
         return {one["labels"]["alertname"] for one in self.alerts() if one["status"]["inhibitedBy"]}
 
 

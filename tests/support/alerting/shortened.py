@@ -38,6 +38,6 @@ def example(speed: float, url: str) -> str:
 
 
 def _divided(duration: str, speed: float) -> str:
-    # A repeat within a second would be a storm of its own.
+    # Repeating within a second would flood the receivers.
     milliseconds = round(parse_duration(duration) * 1000 / speed)
     return f"{milliseconds}ms"

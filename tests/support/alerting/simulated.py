@@ -1,4 +1,4 @@
-"""What the shipped rules make of a scenario: the daemon's metrics in simulated time, given to promtool as they are."""
+"""Evaluate the shipped rules for a scenario: promtool gets the daemon's unchanged metrics in simulated time."""
 
 import json
 import re
@@ -68,7 +68,7 @@ async def scrape(scenario: str, folder: Path) -> Scraped:
 
 
 def problems(scraped: Scraped, names: list[str], folder: Path) -> str:
-    """What promtool says where one of the alerts does not fire at any time; empty when all do."""
+    """Return promtool's output if one of the alerts never fires; empty if all do."""
     end = f"{round(scraped.last * STEP)}s"
     test: dict[str, Any] = {
         "interval": f"{STEP:g}s",
@@ -84,14 +84,14 @@ def problems(scraped: Scraped, names: list[str], folder: Path) -> str:
     }
     rules, path = folder / "rules.yaml", folder / "scenario.yaml"
     rules.write_text(json.dumps(_only(names)))
-    # JSON is YAML, and written in no time.
+    # JSON is valid YAML, and much faster to write.
     path.write_text(json.dumps({"rule_files": [str(rules)], "evaluation_interval": f"{STEP:g}s", "tests": [test]}))
     done = subprocess.run(["promtool", "test", "rules", str(path)], capture_output=True, text=True, check=False)
     return "" if done.returncode == 0 else "\n".join(re.findall(r'alertname=\\?"(\w+)', done.stdout + done.stderr))
 
 
 def _only(names: list[str]) -> dict[str, Any]:
-    """The shipped rules of these alerts, and what is recorded for them; the others would be evaluated for nothing."""
+    """Return the shipped rules for these alerts, with their recording rules. Evaluating the others would waste time."""
     groups = yaml.load(RULES.read_bytes(), yaml.CSafeLoader)["groups"]
     wanted = [
         {**group, "rules": [rule for rule in group["rules"] if "record" in rule or rule["alert"] in names]}

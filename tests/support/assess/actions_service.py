@@ -14,7 +14,7 @@ Clusters = Callable[[float], ClusterObservation]
 
 
 def reading(cluster: str = "east", group: str = "", *, gone: bool = False, **counted: int | None) -> ScaleSetReading:
-    """What the service says of a cluster's scale set; zero of everything that is not given."""
+    """Return the service's statistics for a cluster's scale set; omitted values are zero."""
     statistics = ServiceStatistics(**{"assigned": 0, "running": 0, "registered": 0, **counted})
     one = ServiceScaleSet(ids(cluster), "linux", 1, group or group_name(cluster), statistics)
     return ScaleSetReading(group_name(cluster), "linux", None if gone else one)
@@ -33,7 +33,7 @@ def walk(
     east: Clusters = lambda at: cluster_obs("east", at),
     daemon: Daemon | None = None,
 ) -> Assessment:
-    """East and GitHub as they are made for each poll, for so many seconds; the last assessment."""
+    """Build observations of east and GitHub for each poll, for so many seconds; return the last assessment."""
     daemon, at = daemon or Daemon(), START
     while True:
         seen = daemon.walk(snapshot(at, east(at), github=github_obs(at, **github(at))))

@@ -25,7 +25,7 @@ EAST = scale_set("east")
 
 
 def walk(seconds=480.0, *, running=0, failed=0, online=0, busy=(), offline=None, jobs=5, fenced=False, gate=None):
-    """Let the east have these runners from the beginning, while ``jobs`` wait; the last assessment.
+    """Give east these runners from the start, while ``jobs`` are queued; return the last assessment.
 
     ``busy`` has the ids of those with a job, or returns them for the seconds since the start.
 

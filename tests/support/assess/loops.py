@@ -22,7 +22,7 @@ from monitor.model.kubernetes import ClusterObservation, ExitCause, ListenerExit
 from monitor.model.verdict import Assessment
 
 LOOP = 4.0
-"""Seconds for which one pod of a conflict loop lives."""
+"""Lifetime in seconds of one pod in a conflict loop."""
 
 
 def loop_pod(cluster: str, at: float, *exits: ListenerExit, age: float = 2.0) -> ListenerPod:
@@ -41,7 +41,7 @@ def looping(
 def polls(
     daemon: Daemon, make: Callable[[float], list[ClusterObservation]], seconds: float, at: float = START
 ) -> Assessment:
-    """Walk for so long, poll by poll; the last assessment."""
+    """Assess poll by poll for this long; return the last assessment."""
     end = at + seconds
     seen = daemon.walk(snapshot(at, *make(at)))
     while at + POLL <= end:
@@ -58,7 +58,7 @@ def walk(
     since: float = START,
     both: bool = False,
 ) -> Assessment:
-    """East as ``make`` says (west too with ``both``), GitHub as ``github`` says, poll by poll; the last assessment."""
+    """Poll east from ``make`` (west too with ``both``) and GitHub from ``github``; return the last assessment."""
     daemon = daemon or Daemon()
     at = since
 

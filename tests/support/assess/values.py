@@ -194,7 +194,7 @@ def cluster_obs(cluster: str, at: float, *names: str, **changes: Any) -> Cluster
 def failing_obs(
     cluster: str, at: float, answer: Answer = Answer.UNREACHABLE, cause: UnknownCause = UnknownCause.NONE
 ) -> ClusterObservation:
-    """A cluster whose API did not answer as it should."""
+    """Return an observation of a cluster whose API request failed."""
     return ClusterObservation(cluster, at, Signal(Path.KUBERNETES, answer, at, "connection timed out", cause))
 
 
@@ -215,7 +215,7 @@ def group(cluster: str, *repositories: Repository, **changes: Any) -> RunnerGrou
 def groups(
     open_clusters: tuple[str, ...] = ("east",), clusters: tuple[str, ...] = ("east", "west")
 ) -> dict[str, RunnerGroup]:
-    """Groups of which those of ``open_clusters`` serve both repositories, the others the canary alone."""
+    """Return groups that admit both repositories for ``open_clusters``, and only the canary for the others."""
     made = [group(name, *((APP, SITE) if name in open_clusters else ())) for name in clusters]
     return {one.name: one for one in made}
 
@@ -223,7 +223,7 @@ def groups(
 def counts(
     cluster: str, *, online: int = 0, offline: int = 0, busy: tuple[int, ...] = (), first: int = 1
 ) -> RunnerCounts:
-    """Runners are numbered from 1, those offline from ``first``: from 1 too they are those that were online."""
+    """Number online runners from 1 and offline ones from ``first``; with 1, they are those that were online."""
     idle = (number for number in range(1, online + len(busy) + 1) if number not in busy)
     up = frozenset(busy) | {next(idle) for _ in range(online - len(busy))}
     down = frozenset(range(first, first + offline))
@@ -235,7 +235,7 @@ def no_runners(clusters: tuple[str, ...] = ("east", "west")) -> dict[str, Runner
 
 
 def waiting(at: float, jobs: int, since: float, label: str = "linux") -> dict[str, QueuedJobs]:
-    """``jobs`` that wait for ``label``, the oldest for ``since`` seconds."""
+    """Return ``jobs`` queued for ``label``, the oldest for ``since`` seconds."""
     return {label: QueuedJobs(label, jobs, at - since if jobs else None)}
 
 
@@ -281,13 +281,13 @@ def snapshot(
 
 @cache
 def _filled_in(hint: str) -> bool:
-    """Whether nothing is left to be filled in, and a shell can take a command apart."""
+    """Return whether no placeholder is left, and a shell can parse each command."""
     return not re.search(r"<(?!none>)|None", hint) and (not is_command(hint) or bool(shlex.split(hint)))
 
 
 @dataclass
 class Daemon:
-    """The fold that the daemon is: keeps the memory between walks."""
+    """Stands in for the daemon: keeps the memory between assessments."""
 
     fleet: Fleet = field(default_factory=fleet)
     pools: Mapping[str, PoolState] = field(default_factory=states)
@@ -307,7 +307,7 @@ def codes(assessment: Assessment) -> set[tuple[str, str]]:
 
 
 def found(assessment: Assessment, code: str, name: str = "") -> Finding:
-    """The one finding of that code (about that subject); fails with what there is instead."""
+    """Return the only finding with this code (and subject); on failure, show the actual findings."""
     hits = {
         finding.subject: finding
         for finding in assessment.findings

@@ -1,9 +1,9 @@
-"""``make chaos``: stories until the minutes are over, and a table of what an outside observer saw.
+"""``make chaos``: run random stories for a given time, and print a table of what an outside observer saw.
 
-``CHAOS_SEED`` chooses the stories and ``CHAOS_MINUTES`` says how long; with ``CHAOS_STORIES`` so many are told, however
-long it takes, and the same report comes out anywhere. A story that has begun is told to its end: a minute of one core,
-which is many minutes on a crowded machine. ``CHAOS_STORE=kubernetes`` keeps the state in ConfigMaps and a
-Lease of a simulated management cluster instead of one file. The exit status is 1 when anything that must not be was.
+``CHAOS_SEED`` selects the stories and ``CHAOS_MINUTES`` the duration. ``CHAOS_STORIES`` runs a fixed number, however
+long it takes, and gives the same report anywhere. A started story always runs to its end: a minute on one core,
+or many minutes on a busy machine. ``CHAOS_STORE=kubernetes`` keeps the state in ConfigMaps and a
+Lease of a simulated management cluster instead of one file. The exit status is 1 after any violation.
 """
 
 import asyncio
@@ -34,14 +34,14 @@ STORE = os.environ.get("CHAOS_STORE", "sqlite")
 
 
 class StoryProgress(ProgressColumn):
-    """How far it is, also within a story: one that lasts must not look like one that hangs."""
+    """Shows progress within a story too, so that a long story does not seem to hang."""
 
     def __init__(self, figures: Figures) -> None:
         super().__init__()
         self._figures = figures
 
     def render(self, task: Task) -> Text:  # noqa: ARG002 - it reads the figures themselves
-        """The stories that are over, and the looks at GitHub of all."""
+        """Show the number of finished stories, and the total number of samples of GitHub."""
         return Text(f"chaos: {self._figures.stories} stories, {self._figures.samples} looks at GitHub")
 
 
@@ -65,7 +65,7 @@ def main() -> int:
 
 
 def show(console: Console, figures: Figures) -> None:
-    """Print the report: what happened, what must not have, and what is worth knowing."""
+    """Print the report: events, violations and other statistics."""
     console.print(
         f"seed {SEED}, store {STORE}: {figures.stories} stories, {figures.seconds / 3600:.1f} hours of simulated time\n"
     )

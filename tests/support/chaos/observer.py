@@ -1,4 +1,4 @@
-"""The outside judge, who here counts instead of stopping, and looks at GitHub itself between any two cycles."""
+"""Count the outside judge's violations instead of stopping, and sample GitHub directly between cycles."""
 
 from collections import Counter
 from dataclasses import dataclass, field
@@ -12,12 +12,12 @@ from monitor.model.switch import Phase, PoolState
 from monitor.onboard.check.time_to_switch import terms
 
 WRONG = {"S10": "blind", "S11": "source served", "S12": "target could not", "S13": "the same everywhere", "S15": "back"}
-"""The judge's rules that make a switch a wrong one."""
+"""The judge's rules whose violation means that a switch was wrong."""
 
 
 @dataclass
 class Figures:
-    """What is counted over all stories. ``broken`` counts the judge's rules; each ended its story."""
+    """Totals over all stories. ``broken`` counts violations by rule; each one ended its story."""
 
     stories: int = 0
     seconds: float = 0.0
@@ -45,22 +45,22 @@ class Figures:
 
     @property
     def other(self) -> int:
-        """Rules of the judge that were broken, beside those that have a line of their own."""
+        """Count the violations of the rules that have no line of their own in the report."""
         return sum(count for rule, count in self.broken.items() if rule not in WRONG and rule != "S4")
 
     @property
     def failed(self) -> bool:
-        """Whether something that must not be was."""
+        """Return whether there was any violation."""
         return bool(sum(self.broken.values()) + self.edits_lost + self.missed + self.unconverged + self.overruled)
 
 
 class Observer:
-    """Looks at one story's GitHub, in steps of a cycle. It asks the daemon nothing.
+    """Samples one story's GitHub once per cycle, without querying the daemon.
 
     Args:
         judge: of the story.
         figures: of all stories.
-        pool: whose gates are looked at.
+        pool: the pool whose gates are sampled.
     """
 
     def __init__(self, judge: Judge, figures: Figures, pool: str) -> None:
@@ -68,7 +68,7 @@ class Observer:
         policy, timing = judge.fleet.pools[pool].policy, judge.fleet.timing
         worst = sum(term.worst for term in terms(judge.fleet.pools[pool], timing, judge.fleet.thresholds))
         self.bound = worst + policy.clear_after + timing.blind_hold
-        """Seconds in which a fault that alone ails leads to a switch; the standby's proof is part of it."""
+        """Seconds within which a single fault must lead to a switch, including the verification of the standby."""
         self._alone_since: float | None = None
         self._theirs: set[int] = set()
         self._late = False
@@ -95,25 +95,25 @@ class Observer:
             raise
 
     def broke(self, broken: Broken) -> None:
-        """Count a rule once, however often it is raised on its way out."""
+        """Count a violation once, however often it is re-raised."""
         if str(broken) not in self._figures.violations:
             self._figures.broken[broken.rule] += 1
             self._figures.violations.append(str(broken))
 
     def edited(self, repository: int) -> None:
-        """A user let a repository of theirs in, and means it to stay."""
+        """Record that a user added a repository, which must keep its access."""
         self._figures.edits += 1
         self._theirs.add(repository)
 
     def reverted(self, taken: frozenset[int]) -> None:
-        """Another user took these out again, which is no fault of ours."""
+        """Record that another user removed these repositories, so their loss is not the daemon's."""
         self._theirs -= taken
 
     def edits_stand(self) -> None:
-        """Judge, with no fence up and nothing running, that whom others let in is let in somewhere.
+        """Check that some group admits each repository that a user added. Call it with no fence or running switch.
 
-        A request that GitHub carried out after its sender had given it up may replace a list that was read before an
-        edit; such a loss is counted on its own.
+        A request that GitHub applied after its sender timed out may write a list that was read before an
+        edit. Such a loss is counted separately.
         """
         lost = self._theirs - self._let_in()
         if lost and self._late:
@@ -138,7 +138,7 @@ class Observer:
         self._alone_since = None
 
     def sample(self, state: PoolState | None, since_switch: float, *, leads: bool, held: bool) -> None:
-        """Judge what must have happened by now. ``held`` says that people keep the automation from acting."""
+        """Check that a due switch has happened. ``held`` means that an operator is blocking the automation."""
         self._figures.samples += 1
         judge, now = self._judge, self._judge.now
         lasting = [one for one in judge.troubles if one.until is None]

@@ -1,4 +1,4 @@
-"""One random story: two whole daemons, everything that can happen to them, and the time after it is healed."""
+"""One random story: two complete daemons, random faults, and the recovery afterwards."""
 
 import random
 from collections.abc import Callable
@@ -31,7 +31,7 @@ GATES = {Rig: "runner-group-access", MovingRig: "scale-set-group", VariableRig: 
 TIMEOUT = 3600.0
 STEP = 5.0
 ANSWERED = 600.0
-"""Seconds after which a person answers for a gate that others shut."""
+"""Seconds after which an operator deals with a gate that was closed externally."""
 
 SETTLED = 60.0
 """Seconds for which everything must stay as desired before it counts as converged."""
@@ -39,7 +39,7 @@ SETTLED = 60.0
 
 @dataclass
 class Story:
-    """One world and its end; deterministic for a seed and for where the state lies."""
+    """One run in one world; deterministic for a given seed and kind of store."""
 
     folder: Path
     seed: str
@@ -51,12 +51,12 @@ class Story:
     slow: dict[str, float] = field(default_factory=dict)
 
     async def play(self) -> None:
-        """From a healthy start through each round of trouble and healing; a broken rule ends it early."""
+        """Start healthy, and run each round of faults and recovery. A rule violation ends the story early."""
         self.dice = random.Random(self.seed)  # noqa: S311 - dice, not secrets
         order = self.dice.choice(["make-before-break", "make-before-break", "fence-first"])
         kind = self.dice.choice([Rig, Rig, MovingRig, VariableRig])
         if kind is VariableRig:
-            order = "make-before-break"  # one write opens and shuts: the configuration knows no other order
+            order = "make-before-break"  # one write both opens and closes, so the configuration allows no other order
         policy = {"order": order, "max_switches_per_day": 100, "cooldown": "5m"}
         self.system = JudgedSystem(self.folder, policy, kind=kind, remembers=self.remembers)
         self.figures.gates[GATES[kind]] += 1
@@ -76,7 +76,7 @@ class Story:
         self.figures.outcomes.update(f"{one.kind} {one.outcome}" for one in await self.system.switches() if one.outcome)
 
     async def _run(self, seconds: float) -> None:
-        """Let everything go on, and sample it between any two cycles."""
+        """Run the system, and sample it between cycles."""
         system = self.system
         end = system.clock.now() + seconds
         while system.clock.now() < end:
@@ -106,7 +106,7 @@ class Story:
             await self._run(self.dice.choice([5.0, 20.0, 60.0, 200.0, 600.0]))
 
     async def _healing(self) -> None:
-        """Everything is well again, and a user answers for what waits for a person: until GitHub is as desired."""
+        """Clear all faults and act as the operator where one is needed, until GitHub is in the desired state."""
         self._recover()
         await self._converge()
         await self._resume()
@@ -156,7 +156,7 @@ class Story:
             self.observer.edits_stand()
 
     async def _answer(self) -> None:
-        """Where others changed a gate, the daemon tells people and waits: one of them puts it right, or gives in."""
+        """Act as the operator whom the daemon alerts about an external gate change: revert the change, or accept it."""
         state = (await self.system.store.pools()).get(POOL)
         if state is None or self.system.under_way:
             return
@@ -167,7 +167,7 @@ class Story:
             await self.system.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="chaos", force="true")
 
     async def _as_wanted(self) -> bool:
-        """Nothing runs, something is open, and GitHub has what the store wants; or a person was asked for."""
+        """Return whether no switch runs and GitHub has the desired gates, with one open, or an operator is needed."""
         system = self.system
         state = (await system.store.pools()).get(POOL)
         if state is None or system.under_way or await system.store.running():
@@ -213,7 +213,7 @@ class Story:
 
     async def edited(self) -> None:
         if not isinstance(self.system.judge.gate_view, GroupView):
-            return  # the other gates have no list that anybody could be lost from
+            return  # the other gates have no access list to lose a repository from
         github = self.system.world.github
         repository = github.add_repository(f"theirs-{len(github.repositories)}")
         self.system.edit(self.dice.choice(CLUSTERS), repository=repository.id)
@@ -235,19 +235,19 @@ class Story:
             await self.system.ask(verb, POOL, to=to, reason="chaos")
 
     async def store_goes(self) -> None:
-        """One replica reaches the store no more; one that did not already reaches it again."""
+        """Cut one replica off from the store, or reconnect it if it was cut off."""
         name = self.dice.choice("ab")
         self.cut_off ^= {name}
         self.system.memory.cut(name, off=name in self.cut_off)
 
     async def store_slows(self) -> None:
-        """Each request of one replica to the store takes a second or two; one that was slow is quick again."""
+        """Delay each of one replica's store requests by a second or two, or remove the delay if it had one."""
         name = self.dice.choice("ab")
         self.slow[name] = 0.0 if self.slow.get(name) else self.dice.choice([1.0, 2.0])
         self.system.memory.slow_down(name, self.slow[name])
 
     async def moved_by_hand(self) -> None:
-        """Both replicas die in the middle of a switch, a person puts the gates back, and hours later they start."""
+        """Kill both replicas during a switch, restore the gates by hand, and restart the replicas hours later."""
         system = self.system
         serving = system.judge.open_clusters()
         if not isinstance(system.judge.gate_view, GroupView) or len(serving) != 1 or system.under_way:
@@ -308,4 +308,4 @@ APART = {
     "a replica is cut off from the store, or no more": (8, Story.store_goes),
     "a replica's store is slow, or no more": (8, Story.store_slows),
 }
-"""What can happen beside that where the state lies elsewhere, and each replica has a way of its own to it."""
+"""Additional events for a remote store, to which each replica has its own connection."""

@@ -1,4 +1,4 @@
-"""A world served over real HTTP by a thread, the daemon on it in its own process, and commands as people run them."""
+"""A world served over real HTTP by a thread, a daemon process that monitors it, and commands as users run them."""
 
 import asyncio
 import json
@@ -44,12 +44,12 @@ LOOK_EVERY = 0.2
 TICK = 0.05
 HOME, AWAY = "eu-west", "us-east"
 UNHURRIED = {"request_timeout": "20s", "lease": "60s", "freshness": "60s", "late": "60s"}
-"""Timing under which a request that GitHub holds back for a while, or a busy machine, is waited for."""
+"""Timing that tolerates a busy machine, or a request that GitHub delays for a while."""
 
 POOLS = ("linux", "gpu")
 PROGRAM = ("-m", "monitor")
 PLAIN = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-"""For requests without TLS: httpx would load the certificates of the whole world for each, which takes 70 ms."""
+"""For requests without TLS. Otherwise httpx would load all CA certificates for each request, which takes 70 ms."""
 
 
 @dataclass
@@ -62,7 +62,7 @@ class Rule:
         delay: seconds to wait first; cut short when the rule ends.
         headers: sent beside the content type.
         left: how many requests it still applies to.
-        token: only requests that come with this token; empty for everybody's.
+        token: only match requests with this token; empty for all.
     """
 
     match: str
@@ -120,7 +120,7 @@ class Gatekeeper:
 
 
 class Served:
-    """A world on ports of this machine; its loop runs in a thread, and everything done to the world is done there."""
+    """A world on local ports. Its event loop runs in a thread, and all changes to the world happen in that thread."""
 
     def __init__(self, pools: tuple[str, ...] = POOLS) -> None:
         self._loop = asyncio.new_event_loop()
@@ -177,7 +177,7 @@ class Served:
             self.proxy.rules.remove(one)
 
     def serving(self) -> set[str]:
-        """The clusters whose group lets jobs in: GitHub's truth."""
+        """Return the clusters whose group admits jobs, according to GitHub."""
 
         def look(world: World) -> set[str]:
             canary = world.github.repository(CANARY)
@@ -192,7 +192,7 @@ class Served:
         try:
             self._loop.run_until_complete(self._serve(port))
         finally:
-            # Long polls that still hang would be destroyed with a complaint each.
+            # Each pending long poll would log a warning when it is destroyed.
             left = asyncio.all_tasks(self._loop)
             for task in left:
                 task.cancel()
@@ -254,14 +254,14 @@ class Site:
         self.config.write_text(json.dumps(self.document, indent=2), encoding="utf-8")
 
     def start(self, *, before: Callable[[], None] | None = None, program: tuple[str, ...] = PROGRAM) -> "Process":
-        """Start the daemon, as ``program`` if that is another one; ``before`` runs in its process first."""
+        """Start the daemon, with ``program`` if given; ``before`` runs in its process first."""
         self.write()
         log = self.folder / "daemon.log"
         self.daemon = Process(("run", "--config", str(self.config)), log, before, program)
         return self.daemon
 
     def stop(self) -> int:
-        """Tell the daemon to stop; its exit status."""
+        """Stop the daemon, and return its exit status."""
         assert self.daemon is not None
         return self.daemon.end()
 
@@ -273,12 +273,12 @@ class Site:
             return None
 
     def status(self) -> StatusDocument | None:
-        """What the daemon says now."""
+        """Return the daemon's current status."""
         answer = self.get("/api/v1/status")
         return decode(answer.content) if answer is not None and answer.status_code == 200 else None
 
     def until(self, look: Callable[[StatusDocument], T | None], within: float = TIMEOUT) -> T:
-        """Wait until the daemon's status shows it; what it shows."""
+        """Wait until the condition holds for the daemon's status, and return its result."""
 
         def ask() -> T | None:
             status = self.status()
@@ -287,7 +287,7 @@ class Site:
         return poll(ask, self.diagnostics, within)
 
     def later(self, readings: int = 6) -> StatusDocument:
-        """The status once that many more cycles have ended, each with the world as it is now."""
+        """Return the status after that many more cycles, all of which saw the current world."""
         first = self.until(lambda status: status)
         cycle = self.document["timing"]["cycle"]
         wait = float(str(cycle).rstrip("s")) * readings
@@ -394,12 +394,12 @@ class Process:
         return self._process.wait(TIMEOUT)
 
     def kill(self) -> None:
-        """End it without a word."""
+        """Kill the process."""
         self._process.kill()
         self._process.wait(TIMEOUT)
 
     def end(self, number: signal.Signals = signal.SIGTERM) -> int:
-        """Stop it, and its exit status; it is killed, and the test fails, when it does not stop."""
+        """Stop the process and return its exit status. If it does not stop, kill it and fail the test."""
         if not self.ended:
             self.send_signal(number)
         try:
@@ -415,7 +415,7 @@ def new_site(folder: Path, served: Served, **changes: Any) -> Iterator[Site]:
     files = write_files(folder, served.world, served.places)
     port = held_port()
     document = json.loads(configuration(served.world, served.places, files, port, SPEED))
-    # A side that hangs is seen soon, and a busy machine is no daemon that is late, blind or silent.
+    # Detect hangs quickly, but don't let a busy machine look like a late daemon, missing data or a silent listener.
     document["timing"] |= {"request_timeout": "2s", "freshness": "10s", "late": "15s"}
     document["thresholds"] |= {"listener_silent": "60s"}
     # At this speed, a pause of two seconds on a busy machine looks like a stalled pool and would open the standby.
@@ -455,7 +455,7 @@ def poll(look: Callable[[], T | None], describe: Callable[[], str] = str, within
 
 
 def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult:
-    """Ask again for as long as it is refused: readiness is judged again all the time, and asked at any moment of it."""
+    """Retry while the command is refused. Readiness is re-evaluated all the time, and may be briefly false."""
     deadline = time.monotonic() + TIMEOUT
     result = ask(*arguments)
     while result.code == Exit.REFUSED and time.monotonic() < deadline:
@@ -464,7 +464,7 @@ def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult
 
 
 def other(served: Served) -> str:
-    """The cluster that does not serve, of which one does."""
+    """Return the standby cluster. Exactly one cluster must be open."""
     (serving,) = served.serving()
     return HOME if serving == AWAY else AWAY
 
@@ -478,7 +478,7 @@ def members(status: StatusDocument) -> list[MemberDoc]:
 
 
 def codes(status: StatusDocument) -> set[str]:
-    """The codes of every finding that stands."""
+    """Return the codes of all current findings."""
     verdicts = [member.verdict for member in members(status)] + [one.verdict for one in status.pools if one.verdict]
     verdicts += [cluster.verdict for region in status.regions for cluster in region.clusters]
     verdicts += [one.verdict for one in status.github] + [status.observer.verdict]

@@ -1,4 +1,4 @@
-"""Run by `make cluster`: a real cluster for a person, until Ctrl-C."""
+"""Run by `make cluster`: a real cluster for interactive use, until Ctrl-C."""
 
 import signal
 import sys

@@ -1,7 +1,7 @@
 """Program of a pod that does what ARC's controller does: it makes listeners and runners out of scale sets.
 
 The objects are those of the simulated ARC, in the release given in the image's name. GitHub is reached as by ARC: an
-organisation's registration token opens the Actions service. It looks at everything twice a second, where ARC watches.
+organisation's registration token opens the Actions service. It polls everything twice a second, whereas ARC watches.
 """
 
 import base64
@@ -33,7 +33,7 @@ BACKOFF: Final = (0, 5, 10, 20, 40, 80)
 """Seconds before a runner's next pod, by the number of those that failed."""
 
 RETRY: Final = 30
-"""Seconds after which ARC tries again what a quota or a running job did not allow."""
+"""Seconds after which ARC retries an operation that a quota or a running job blocked."""
 
 
 class Refused(Exception):  # noqa: N818 - an answer, not a bug
@@ -133,7 +133,7 @@ class Service:
 
 @dataclass
 class Controller:
-    """Brings a cluster closer to what its scale sets ask for, again and again.
+    """Reconciles a cluster with its scale sets in a loop.
 
     Attributes:
         kubernetes: the cluster.
@@ -145,7 +145,7 @@ class Controller:
     _services: dict[str, Service] = field(default_factory=dict)
     _later: dict[str, float] = field(default_factory=dict)
     _running: dict[str, Json] = field(default_factory=dict)
-    """Pods by the uid of their runner. One that is deleted by others may be gone before its end was seen."""
+    """Pods by their runner's uid. A pod that another process deletes may be gone before its exit was seen."""
 
     def run(self) -> None:
         """Reconcile until the pod ends."""
@@ -198,7 +198,7 @@ class Controller:
         return [one for one in self._list(plural) if any(ref["uid"] == uid for ref in _owners(one))]
 
     def _release(self, plural: str, one: Json) -> None:
-        """Let a deleted object go."""
+        """Remove the finalizers of a deleted object."""
         path = self._path(plural, one["metadata"], one["metadata"]["name"])
         self.kubernetes.ask("PATCH", path, {"metadata": {"finalizers": None}})
 
@@ -298,7 +298,7 @@ class Controller:
             made = self.objects.listener_pod(one)
             if (template := one["spec"].get("template", {}).get("spec")) is not None:
                 given = {key: value for key, value in template.items() if key != "containers"}
-                made["spec"] |= {"terminationGracePeriodSeconds": None} | given  # ARC's own minute is lost, too
+                made["spec"] |= {"terminationGracePeriodSeconds": None} | given  # drops ARC's 60s default too
             self.kubernetes.ask("POST", where, made)
 
     def _prepare_listener(self, one: Json) -> None:
@@ -344,7 +344,7 @@ class Controller:
             return
         live = [each for each in runners if not each["metadata"].get("deletionTimestamp")]
         patches = [int(each["metadata"]["annotations"][f"{GROUP}/patch-id"]) for each in runners]
-        # A patch makes runners once: one that has ended is missing until the listener has said how many are wanted now.
+        # A patch creates runners only once. A finished runner is not replaced until the listener sends a new count.
         if spec["patchID"] == 0 or spec["patchID"] != max(patches, default=0):
             for _ in range(spec.get("replicas", 0) - len(live)):
                 name = f"{one['metadata']['name']}-runner-{_suffix()}"
@@ -392,7 +392,7 @@ class Controller:
             self.kubernetes.ask("POST", where, self.objects.runner_pod(one))
 
     def _follow(self, one: Json, pod: Json) -> None:
-        """Take over what the kubelet says of a runner's pod."""
+        """Update a runner from the status that the kubelet reports for its pod."""
         ended, status = _ended(pod, RUNNER), pod["status"]
         if ended is None and status["phase"] != "Failed":
             ready = any(each["type"] == "Ready" and each["status"] == "True" for each in status["conditions"])
@@ -417,7 +417,7 @@ class Controller:
             self._delete_pod(pod)
 
     def _unregistered(self, one: Json) -> bool:
-        """Take a runner from GitHub; return False if GitHub refuses, because its job runs."""
+        """Unregister a runner from GitHub; return False if GitHub refuses because its job is running."""
         if number := one.get("status", {}).get("runnerId"):
             service = self._service(one["spec"], one["metadata"]["namespace"])
             try:
@@ -429,7 +429,7 @@ class Controller:
         return True
 
     def _remove_runner(self, one: Json, pod: Json | None) -> None:
-        """Take a runner from GitHub, then its pod, then the runner itself."""
+        """Unregister a runner from GitHub, then delete its pod and the runner itself."""
         if not self._unregistered(one):
             say("Runner is not finished yet, retrying in 30s", name=one["metadata"]["name"])
             self._later[one["metadata"]["uid"]] = time.time() + RETRY

@@ -48,7 +48,7 @@ class Layer:
         self._archive = tarfile.open(path, "w", format=tarfile.GNU_FORMAT)  # noqa: SIM115 - closed by `layer`
 
     def copy(self, source: Path, target: str) -> None:
-        """Copy a file, or a folder without what no program needs."""
+        """Copy a file, or a folder without the files that no program needs."""
         self._archive.add(source.resolve(), target.lstrip("/"), filter=_kept)
 
     def write(self, target: str, content: str | bytes, mode: int = 0o644) -> None:
@@ -77,7 +77,7 @@ def _kept(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
 
 @contextmanager
 def layer(path: Path) -> Iterator[Layer]:
-    """Make a layer that is whole when the block ends."""
+    """Create a layer, which is complete when the block ends."""
     made = Layer(path)
     try:
         yield made
@@ -133,7 +133,7 @@ def write_images(folder: Path, controller: str, url: str) -> Path:
     """Write every image of the cluster into one archive; return its path.
 
     Args:
-        folder: where to.
+        folder: the output folder.
         controller: name of the image of ARC's controller and listeners.
         url: where runners reach the simulated GitHub.
     """
@@ -196,7 +196,7 @@ def _libraries(made: Layer, programs: Sequence[Path]) -> None:
 
 
 def _files(name: str) -> list[importlib.metadata.PackagePath]:
-    """Return the files of an installed package; none where the lock has it for other machines."""
+    """Return the files of an installed package; none if it is locked only for other platforms."""
     try:
         return importlib.metadata.files(name) or []
     except importlib.metadata.PackageNotFoundError:
@@ -214,7 +214,7 @@ def _product(made: Layer, folder: Path) -> None:
 
 
 def _configuration() -> dict[str, Any]:
-    """Return what the Dockerfile says of the container."""
+    """Return the container configuration from the Dockerfile."""
     found = instructions()
     last = found[max(at for at, (name, _) in enumerate(found) if name == "FROM") :]
     environ = [part.replace("$PATH", "/bin") for name, value in last if name == "ENV" for part in value.split()]

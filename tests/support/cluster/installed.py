@@ -25,12 +25,12 @@ from monitor.status.schema import StatusDocument, decode
 
 ORGANIZATION: Final = "acme"
 HOST: Final = "ghes.localhost"
-"""GitHub's name for everybody: without TLS, clients take only a name of the loopback interface."""
+"""GitHub's host name for all clients. Without TLS, they accept only a loopback name."""
 
 PORT: Final = 8080
 URL: Final = f"http://{HOST}:{PORT}/{ORGANIZATION}"
 STALE_SESSION: Final = 60
-"""Seconds for which the session of a killed listener lives on; its next pod must start within them."""
+"""Seconds for which a killed listener's session stays valid; its next pod must start within that time."""
 
 WORLD: Final[dict[str, Any]] = {
     "organizations": {
@@ -160,7 +160,7 @@ class Installed:
 
     @property
     def kubeconfig(self) -> Path:
-        """Where an administrator's kubeconfig lies."""
+        """Return the path of an administrator's kubeconfig."""
         return self.node.folder / "kubeconfig"
 
     def arc_monitor(self, *arguments: str) -> subprocess.CompletedProcess[str]:

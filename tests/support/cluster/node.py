@@ -1,4 +1,4 @@
-"""A node in namespaces of its own: kubelet, containerd and containers, which all end with the process that began them.
+"""A node in its own namespaces: kubelet, containerd and containers, which all end with the process that started them.
 
 Processes, mounts and the network are separate from the machine's, and the kernel removes what is in them: also when
 this program is killed.
@@ -36,21 +36,21 @@ PACKAGES: Final = {
 """Programs with the Debian packages that bring them."""
 
 WITH_US: Final = ("setpriv", "--pdeathsig", "KILL")
-"""Before a command: the kernel ends it together with this program, however that ends."""
+"""A command prefix that makes the kernel kill the command when this program exits, for any reason."""
 
 LOST_AFTER: Final = 20
-"""Seconds without a sign of life after which a node is lost; Kubernetes waits for 50 by default."""
+"""Seconds without a heartbeat after which a node is lost; Kubernetes waits for 50 by default."""
 
 OPTIONS: Final = (
     "--bind-address=0.0.0.0",
     "--endpoint-reconciler-type=none",
     "--kubelet-preferred-address-types=InternalIP",
 )
-"""Of the API server, which pods reach by another address than this machine."""
+"""Options of the API server, which pods reach at a different address than this machine does."""
 
 CGROUPS: Final = Path("/sys/fs/cgroup")
 SERVICES: Final = "10.0.0.1"
-"""Address of the API server for pods. It lies on the node's loopback interface, so that no kube-proxy is needed."""
+"""Address of the API server for pods. It is on the node's loopback interface, so that no kube-proxy is needed."""
 
 UNSHARE: Final = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 BEGIN: Final = f"""\
@@ -62,9 +62,9 @@ ip address add {SERVICES}/32 dev lo
 containerd --config "$1" &
 wait
 """
-"""First process of the node: it waits for containerd, and for every process that lost its parent.
+"""The node's init process: it waits for containerd, and reaps orphaned processes.
 
-Images and containers lie in memory below /run, and go with the node.
+Images and containers are kept in memory below /run, and disappear with the node.
 """
 
 
@@ -91,7 +91,7 @@ state = "/run/containerd-state"
 
 
 def missing() -> str | None:
-    """Return a sentence that says what a node lacks here; None where all is there."""
+    """Return what this machine lacks to run a node; None if nothing is missing."""
     if os.getuid() != 0:
         return "a node needs root"
     lacking = [package for program, package in PACKAGES.items() if shutil.which(program) is None]
@@ -105,7 +105,7 @@ def missing() -> str | None:
 
 @cache
 def _refused() -> str | None:
-    """Return what the kernel says to namespaces and to the file system of containers; None where it allows both."""
+    """Return the kernel's error for creating namespaces or the container file system; None if both work."""
     layers = "lowerdir=/tmp/a,upperdir=/tmp/b,workdir=/tmp/c"
     script = f"mount -t tmpfs none /tmp && mkdir /tmp/a /tmp/b /tmp/c && mount -t overlay -o {layers} none /tmp/a"
     tried = [*UNSHARE, "sh", "-c", script]
@@ -157,7 +157,7 @@ class Node:
         self.stop()
 
     def stop(self) -> None:
-        """End everything; what lies in the namespaces goes with the last process."""
+        """Stop all processes. The kernel removes the namespaces' contents with the last one."""
         for process in reversed(self._processes):
             process.kill()
             process.wait()
@@ -176,7 +176,7 @@ class Node:
         return process
 
     def load(self, images: Path) -> None:
-        """Give an archive of images to the node."""
+        """Import an archive of images into the node."""
         if self._ctr("images", "import", str(images)):
             raise StartFailed((self.folder / "ctr.log").read_text("utf-8"))
 
@@ -189,7 +189,7 @@ class Node:
         os.kill(_child(self._kubelet.pid), signal.SIGSTOP)
 
     def thaw_kubelet(self) -> None:
-        """Let a frozen kubelet go on."""
+        """Resume a frozen kubelet."""
         os.kill(_child(self._kubelet.pid), signal.SIGCONT)
 
     def _start(self) -> None:
@@ -198,7 +198,7 @@ class Node:
         self.enter = (*WITH_US, "nsenter", f"--net=/proc/{containerd.pid}/ns/net")
         assets = find_assets()
         assert assets is not None
-        # The API server's certificate at the kubelet, which trusts that one alone.
+        # The API server's client certificate for the kubelet, which trusts no other.
         certificate = write_certificate(self.folder / "kubelet.pem")
         known = (f"--kubelet-client-certificate={certificate}", f"--kubelet-client-key={certificate}")
         place = Place(self.address, 443, self.enter, (*OPTIONS, *known))
@@ -237,7 +237,7 @@ class Node:
         self._await(self._is_ready, "the node is ready")
 
     def _await(self, condition: Callable[[], bool], what: str) -> None:
-        """Wait for a step of the start, as long as every process lives."""
+        """Wait for a startup step, as long as no process has exited."""
 
         def look() -> bool:
             if ended := [process.args for process in self._processes if process.poll() is not None]:
@@ -250,7 +250,7 @@ class Node:
             raise StartFailed(f"{late}{tails(self.folder)}") from late
 
     def _connect(self, process: int) -> None:
-        """Lay a cable from this machine into the network of a process."""
+        """Connect this machine to the network namespace of a process."""
         until(lambda: _network(process) != _network(os.getpid()), "the node has a network")
         ours, inside = self._cable, ("nsenter", f"--net=/proc/{process}/ns/net")
         for command in (
@@ -319,7 +319,7 @@ class Node:
             "podLogsDir": str(self.folder / "logs"),
             "volumePluginDir": str(self.folder / "plugins"),
             "resolvConf": "",
-            "clusterDNS": [self.address],  # nothing answers there, and says so at once
+            "clusterDNS": [self.address],  # nothing listens there, so connections are refused at once
             "makeIPTablesUtilChains": False,
             "evictionHard": {"memory.available": "100Mi", "nodefs.available": "1%", "imagefs.available": "1%"},
             "imageGCHighThresholdPercent": 100,

@@ -1,7 +1,7 @@
 """kubectl and Helm for simulated clusters: they read through the cluster's API and write as an operator does.
 
-Only the forms that the product prints are understood; any other one fails, and has to be added here. Its answers are
-held to those of the real kubectl by ``test_real_kubectl.py``.
+Only the forms that the product prints are supported; any other form fails, and has to be added here. The output is
+compared with that of the real kubectl by ``test_real_kubectl.py``.
 """
 
 import json
@@ -53,7 +53,7 @@ class Failed(Exception):  # noqa: N818 - what a command does
 
 @dataclass
 class Words:
-    """A command line, apart into options and the rest."""
+    """A command line, split into options and arguments."""
 
     rest: list[str] = field(default_factory=list)
     options: dict[str, str] = field(default_factory=dict)
@@ -74,7 +74,7 @@ class Words:
 
 
 def plural_of(kind: str) -> str:
-    """The plural name of a kind as people write it."""
+    """Return the plural name of a kind as users type it."""
     name = kind.partition(".")[0].lower()
     return name if name in KINDS.values() else KINDS[name]
 
@@ -107,7 +107,7 @@ class Kubectl:
         self.writes: list[str] = []
 
     async def kubectl(self, arguments: list[str]) -> str:
-        """What it prints; raises Failed."""
+        """Run a kubectl command and return its output; raises Failed."""
         words = Words.of(arguments)
         verb, *rest = words.rest
         if verb == "config":
@@ -116,7 +116,7 @@ class Kubectl:
         return await getattr(self, f"_do_{verb}")(context, namespace, rest, words.options)
 
     async def helm(self, arguments: list[str]) -> str:
-        """What it prints; raises Failed."""
+        """Run a Helm command and return its output; raises Failed."""
         words = Words.of(arguments)
         context = words.options["--kube-context"]
         sets = self._list(context, "autoscalingrunnersets", "", {})
@@ -135,7 +135,7 @@ class Kubectl:
         self.operators[context].delete("autoscalingrunnersets", found["namespace"], found["name"])
         return f'release "{name}" uninstalled'
 
-    # What reads.
+    # Commands that read.
 
     def _answer(self, context: str, path: str, params: dict[str, str]) -> bytes:
         api = self._apis[context]
@@ -238,7 +238,7 @@ class Kubectl:
         self._answer(context, "/version", {})
         return "yes"
 
-    # What changes something. Each takes an object that is there.
+    # Commands that write. Each takes an existing object.
 
     def _note(self, method: str, plural: str, one: Json) -> None:
         self.writes.append(f"{method} {self._path(plural, one['metadata']['namespace'])}/{one['metadata']['name']}")

@@ -30,7 +30,7 @@ Place = tuple[str, str, str]
 """Cluster, namespace and name of an AutoscalingRunnerSet."""
 
 SCENARIOS = {"Unexplained": "U1"}
-"""The scenarios for findings that the quickest one does not show as people know them."""
+"""Scenarios for findings whose quickest scenario is not a typical case."""
 
 UNLIKE = "0.7.0"
 """A release of ARC that no cluster of the tests has."""
@@ -138,7 +138,7 @@ def quickest() -> dict[str, str]:
 
 
 def setting_of(code: str) -> Setting:
-    """Its own, else that of a scenario.
+    """Return the finding's entry in ``SETTINGS``, or else the setting of a scenario.
 
     Raises:
         KeyError: nothing shows the finding; add it to ``SETTINGS``, or write a scenario that expects it.
@@ -150,7 +150,7 @@ def setting_of(code: str) -> Setting:
 
 
 class Seen(Exception):  # noqa: N818 - no error
-    """The finding stands."""
+    """The finding has been reported."""
 
 
 @dataclass
@@ -160,7 +160,7 @@ class Scene:
     Attributes:
         commands: those that the finding prints.
         others: what its runbook prints besides, for other causes.
-        began: when the finding was there.
+        began: when the finding appeared.
         serving: the scale sets that had a session then.
         doomed: the jobs whose runner was lost already.
     """
@@ -179,13 +179,13 @@ class Scene:
     def lost(self) -> set[Place]:
         """The scale sets that had a session and have none now.
 
-        Left out are those that the commands are to remove, and those that the fault cuts off from GitHub.
+        Excludes those that the commands should remove, and those that the fault cuts off from GitHub.
         """
         cut_off = {place for place in self.serving if self.rig.world.arcs[place[0]].trouble() is not None}
         return self.serving - self._serving() - set(self._removed()) - cut_off
 
     def ended(self) -> list[str]:
-        """The jobs that have ended badly since then, without those that the fault ends."""
+        """Return the jobs that have ended unsuccessfully since then, except those that the fault ends."""
         arcs = self.rig.world.arcs.items()
         failing = {name for name, arc in arcs if arc.jobs_fail_after is not None or arc.evicts_after is not None}
         return [

@@ -1,6 +1,6 @@
 """A shell for the commands that the product prints, in a simulated world.
 
-kubectl, Helm, gh, curl and arc-monitor are played; awk, grep, tail and the like are the machine's own.
+kubectl, Helm, gh, curl and arc-monitor are simulated; awk, grep, tail and the like are the real programs.
 """
 
 import itertools
@@ -42,7 +42,7 @@ from monitor.terminal.explain.text import job_text
 FILTERS = {"awk", "grep", "tail", "head", "cut", "sort", "sed"}
 INNER = re.compile(r"\$\(([^()]+)\)")
 SENDERS = ("actions.act", "actions.ask")
-"""What the commands give their requests to."""
+"""The functions to which commands submit their requests."""
 
 ROOT: Any = typer.main.get_command(app)
 NUMBER = itertools.count(1)
@@ -57,14 +57,14 @@ def words_of(line: str) -> list[str]:
 
 
 def parts(words: list[str], sign: str) -> Iterator[list[str]]:
-    """The words, apart at each ``sign``."""
+    """Split the words at each ``sign``."""
     for found, group in itertools.groupby(words, sign.__eq__):
         if not found:
             yield list(group)
 
 
 def filtered(words: list[str], given: str) -> str:
-    """What a program of the machine makes of the text."""
+    """Pipe the text through a real program, and return its output."""
     done = subprocess.run(words, input=f"{given}\n", text=True, capture_output=True, check=False)
     assert not done.stderr, done.stderr
     return done.stdout.strip()
@@ -81,7 +81,7 @@ class Shell:
         """What the line prints.
 
         Raises:
-            Failed: a command of it fails, as it does for a person.
+            Failed: one of its commands fails, as it would for a user.
         """
         if inner := INNER.search(line):
             words = " ".join((await self.run(inner[1])).split())
@@ -102,7 +102,7 @@ class Shell:
 
     async def _stage(self, words: list[str], given: str) -> str:
         name, *rest = words
-        host = "github.com"  # that of gh without GH_HOST
+        host = "github.com"  # gh's default without GH_HOST
         if name.startswith("GH_HOST="):
             host = name.partition("=")[2]
             name, *rest = rest
@@ -171,7 +171,7 @@ class Shell:
         return (await client.request("GET", url)).body.decode()
 
     async def _arc_monitor(self, words: list[str]) -> str:
-        """The command itself reads the line; the leader of the rig gets its request."""
+        """Parse the line with the real command, and send its request to the rig's leader."""
         name, *rest = words
         context = ROOT.make_context("arc-monitor", [name, *rest], resilient_parsing=True)
         command = ROOT.get_command(context, name)

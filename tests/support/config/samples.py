@@ -1,4 +1,4 @@
-"""Small configurations for tests, and what is wrong with a text in one call."""
+"""Small configurations for tests, and a helper that returns the problems of a configuration."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A small fleet and an assessment in which everything is well, to be spoilt one thing at a time."""
+"""A small fleet and a healthy assessment, which tests break one thing at a time."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -157,7 +157,7 @@ class Scene:
         )  # fmt: skip
 
     def _responses(self) -> dict[str, Relief]:
-        """The response table's answers. With ``justified``, there is enough evidence for every other cluster."""
+        """Return the response table's answers. With ``justified``, there is enough evidence for every other cluster."""
         found = dict(self.relief)
         for subject, item in self.verdicts.items():
             if subject.kind is SubjectKind.MEMBER and any(one.impact for one in item.findings):

@@ -1,4 +1,4 @@
-"""What keeps a switch from beginning, one thing at a time: each changes a scene in which a member has failed."""
+"""Conditions that block a switch, one at a time. Each modifies a scene in which a member has failed."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -56,7 +56,7 @@ def github_failing(scene: Scene) -> Scene:
 
 
 def github_recovering(scene: Scene) -> Scene:
-    """Its incident is over, and has not been for long."""
+    """GitHub's incident was resolved only recently."""
     found = verdict(SubjectKind.GITHUB, "acme", Health.FAILED)
     scene.put(replace(found, seen=Health.HEALTHY, seen_since=NOW - 5.0))
     return scene
@@ -155,7 +155,7 @@ def shared_and_healthy(scene: Scene) -> Scene:
 
 
 def shared_and_just_failed(scene: Scene) -> Scene:
-    """The other pool looks failed as well, and has not done so for long enough to be left for it."""
+    """The other pool also looks failed, but not for long enough to justify a failover."""
     other = Scene(pools=(*scene.pools, pool("windows"))).fail().fail(f"windows@{EU}")
     held = other.assessment.member(f"windows@{EU}")
     other.put(replace(held, health=Health.HEALTHY, seen_since=NOW - 15, readings=1))
@@ -163,7 +163,7 @@ def shared_and_just_failed(scene: Scene) -> Scene:
 
 
 def shared_and_observed(scene: Scene) -> Scene:
-    """The other pool fails as well, and nothing is ever to be written for it."""
+    """The other pool also fails, but its mode forbids all writes."""
     return Scene(pools=(*scene.pools, pool("windows", Policy(mode=Mode.OBSERVE)))).fail().fail(f"windows@{EU}")
 
 
@@ -174,7 +174,7 @@ def shared_and_paused(scene: Scene) -> Scene:
 
 
 def opened_twice(scene: Scene) -> Scene:
-    """The target's gate also lets in a pool that serves in a third cluster and must never run in two."""
+    """The target's gate also admits a pool that is active in a third cluster and must never run in two."""
     policy = Policy(mode=Mode.AUTO, order=Order.FENCE_FIRST)
     elsewhere = pool("windows", policy, groups=("arc-ap", "arc-us"), clusters=(AP, US))
     other = Scene(pools=(*scene.pools, elsewhere), states={"windows": PoolState("windows", 0, (AP,))})
@@ -190,7 +190,7 @@ def last_gate(scene: Scene) -> Scene:
 
 
 def survivor_in_doubt(scene: Scene) -> Scene:
-    """The other open member is held to be well, and its listener has just gone."""
+    """The other open member still counts as healthy, but its listener has just disappeared."""
     with_policy(serve=Serve.ALL)(scene)
     scene.states["linux"] = PoolState("linux", 0, (EU, US))
     scene.gates[SPARE] = GateState.OPEN
@@ -209,7 +209,7 @@ def stopped(scene: Scene) -> Scene:
 
 
 def busy(scene: Scene) -> Scene:
-    """As many switches of other pools change gates as may."""
+    """The maximum number of other pools' switches are changing gates."""
     others = tuple(
         replace(intent(created_at=NOW - 5, outcome=None), pools=(f"other-{number}",), phase=Phase.OPENING)
         for number in range(scene.fleet.pace.max_at_once)
@@ -229,14 +229,14 @@ def asks_first(scene: Scene) -> Scene:
 
 
 def new_cause(scene: Scene) -> Scene:
-    """It has been failed for long, by something that moves nothing; what would move it has just been seen."""
+    """The member failed long ago, for a cause that triggers no failover. A cause that does has only just appeared."""
     held = scene.assessment.member(FAILING)
     scene.put(replace(held, findings=tuple(replace(one, since=NOW - 15) for one in held.findings)))
     return scene
 
 
 def new_cause_while_asked(scene: Scene) -> Scene:
-    """As above, where a person is asked already about what it has been failed by."""
+    """Like ``new_cause``, but the operator has already been asked about the original cause."""
     held = new_cause(scene).assessment.member(FAILING)
     scene.put(replace(held, findings=(*held.findings, fault(FAILING, reaction=Reaction.PROPOSE))))
     return scene

@@ -1,4 +1,4 @@
-"""The Markdown pages of the repository, taken apart: links, anchors, and blocks of code."""
+"""Parse the repository's Markdown pages into links, anchors and code blocks."""
 
 import re
 from collections.abc import Iterator
@@ -29,7 +29,7 @@ def tokens(page: Path) -> tuple[Token, ...]:
 
 
 def links(page: Path) -> Iterator[str]:
-    """Where the page's links and pictures lead, but for those to other hosts."""
+    """Return the targets of the page's links and images, except those on other hosts."""
     for token in tokens(page):
         for inner in token.children or []:
             target = inner.attrGet("href") or inner.attrGet("src")

@@ -7,7 +7,7 @@ from monitor.store.sqlite import SqliteStore
 
 
 class Full:
-    """The disk, as the store meets it."""
+    """Simulates a full disk under the store."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.full = False

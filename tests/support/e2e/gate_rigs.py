@@ -112,7 +112,7 @@ class VariableRig(GateRig):
 
 
 class EnterpriseRig(GateRig):
-    """``runner-group-access`` over an enterprise's runner groups, which let the organisation ``acme`` in."""
+    """``runner-group-access`` over an enterprise's runner groups, which admit the organisation ``acme``."""
 
     def prepare(self) -> None:
         github = self.world.github
@@ -139,9 +139,9 @@ class EnterpriseRig(GateRig):
 
 
 class SharedRig(Rig):
-    """A second pool, served by the other cluster, whose scale set is in the runner group of the first one.
+    """A second pool that is active in the other cluster, with its scale set in the first cluster's runner group.
 
-    Its standby is in the first cluster, which is no place to go when that one is left.
+    Its standby is in the first cluster, so it has no target when that cluster fails.
     """
 
     def document(self) -> Mapping[str, object]:

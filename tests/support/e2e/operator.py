@@ -12,7 +12,7 @@ NUMBER = itertools.count(1)
 
 
 async def ready(tmp_path: Path, **changes: object) -> Rig:
-    """A rig that sees everything well."""
+    """Return a rig whose daemon sees a healthy fleet."""
     layout = "active-active" if changes.get("serve") == "all" else "group-per-cluster"
     rig = Rig(tmp_path, changes={"defaults": changes}, layout=layout)
     await rig.run(SETTLED)
@@ -29,7 +29,7 @@ async def submit(rig: Rig, verb: Verb, target: str, *, dry_run: bool = False, **
 async def ask(
     rig: Rig, verb: Verb, target: str, *, within: float = 1500.0, dry_run: bool = False, **more: str
 ) -> Request:
-    """Ask, and let the world run until there is an answer."""
+    """Submit a request, and run the world until it is answered."""
     name = await submit(rig, verb, target, dry_run=dry_run, **more)
     end = rig.clock.now() + within
     while True:

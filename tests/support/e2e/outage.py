@@ -14,7 +14,7 @@ NO_TRAFFIC = 1e6
 
 
 class Outage:
-    """A pool without traffic of its own, whose home cluster can be broken and left."""
+    """A pool without traffic of its own, whose home cluster can be broken to trigger a failover."""
 
     def __init__(self, folder: Path, automation=None, rig=None, **policy) -> None:
         changes = {"defaults": {"rescue": "auto", "overflow": "never", **policy}, "automation": automation or {}}

@@ -39,13 +39,13 @@ class Paged(Rig):
         super().__post_init__()
 
     def seams(self, proxy: AsgiApp | None = None) -> Seams:
-        """The world's seams, and the way to the pager."""
+        """Return the world's clients, and the client for the pager."""
         seams = super().seams(proxy)
         pager: Any = self.pager
         return replace(seams, http=lambda url, *more: pager if url == RECEIVER else seams.http(url, *more))
 
     def phone(self) -> Phone:
-        """A phone beside the daemon's page, for which the daemon runs while it waits."""
+        """Return a phone for the daemon's page. The daemon runs while the phone waits."""
         publisher, clock = Publisher(), self.clock
         if self.status is not None:
             publish(publisher, self.status)

@@ -78,7 +78,7 @@ class ScenarioRig(Rig):
 
 
 class Enough(Exception):  # noqa: N818 - no error
-    """Something was not as expected, and the rest need not be played."""
+    """An expectation has failed, so the rest need not be played."""
 
 
 async def play(
@@ -90,9 +90,9 @@ async def play(
     briefly: bool = False,
     judged: bool = True,
 ) -> tuple[list[str], ScenarioRig]:
-    """Play it to its end: everything that was not as expected, and the rig for a look at what there was.
+    """Play the scenario to its end; return the unmet expectations, and the rig for inspection.
 
-    ``look`` is shown every cycle, those before the timeline too. ``briefly`` ends with the first unexpected event.
+    ``look`` is called for every cycle, also before the timeline. ``briefly`` stops at the first unexpected event.
     Without ``judged`` the cycles are not compared with the scenario's expectations, which is faster.
     """
     rig = kind(folder, fleet=scenario.fleet)
@@ -136,7 +136,7 @@ async def run_until(rig: ScenarioRig, instant: float, watch: Any) -> None:
 
 
 async def happen(rig: ScenarioRig, event: Event, asked: dict[str, str]) -> None:
-    """Let one entry of the timeline happen."""
+    """Apply one entry of the timeline."""
     match event.does:
         case "fault":
             rig.world.faults.start(event.what, **event.arguments)
@@ -151,7 +151,7 @@ async def happen(rig: ScenarioRig, event: Event, asked: dict[str, str]) -> None:
 
 
 async def ask(rig: ScenarioRig, event: Event) -> str:
-    """Write an operator's request down, as the command does."""
+    """Store an operator's request, as the command does."""
     arguments = {key: str(value) for key, value in event.arguments.items()}
     target = arguments.pop("target", "")
     if "for" in arguments:

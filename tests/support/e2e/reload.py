@@ -20,6 +20,6 @@ def without(rig: Rig, cluster: str) -> dict[str, Any]:
 
 
 def replaced(rig: Rig, **sections: Any) -> None:
-    """Ask for a configuration with these sections in the place of the rig's own."""
+    """Request a reload with these sections in place of the rig's own."""
     document = {**rig.document(), **sections}
     rig.daemon.apply_settings(parse(json.dumps(document), str(rig.folder / "config.yaml")))

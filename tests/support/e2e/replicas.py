@@ -63,8 +63,8 @@ class Replicas:
     """The replicas, and what they wrote to GitHub.
 
     Attributes:
-        writes: when, by whom, what.
-        leaders: who led, whenever that changed, and since when.
+        writes: the time, replica and request of each write.
+        leaders: each change of leader, with its time.
         lacks: the pool that a replica's configuration lacks, by its name.
     """
 
@@ -110,7 +110,7 @@ class Replicas:
         self.one_leads()
 
     def one_leads(self) -> None:
-        """At most one believes that it leads."""
+        """Assert that at most one replica considers itself the leader."""
         leading = [replica.name for replica in self.all if replica.leads]
         assert len(leading) <= 1, leading
         if leading and (not self.leaders or self.leaders[-1][1] != leading[0]):
@@ -120,7 +120,7 @@ class Replicas:
         """Let the world and the replicas run; a replica that is killed meanwhile is gone.
 
         Raises:
-            AssertionError: ``until`` has not become true in time, or two believed that they lead.
+            AssertionError: ``until`` did not become true in time, or two replicas considered themselves the leader.
         """
         end, timing = self.clock.now() + seconds, self.rig.settings.fleet.timing
         while self.clock.now() < end:
@@ -150,7 +150,7 @@ class Replicas:
         assert self.leader.status is not None
 
     def kill_at_store(self, replica: Replica, last: int, *, lands: bool) -> None:
-        """The replica dies with its ``last`` request from now to the management cluster."""
+        """Kill the replica at request number ``last`` to the management cluster, counted from now."""
         left = last
 
         async def count(_method: str, _path: str) -> None:

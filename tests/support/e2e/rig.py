@@ -56,7 +56,7 @@ class HeldLease:
 
 
 class Killed(BaseException):
-    """The process is gone; nothing in it may catch this."""
+    """Simulates the death of the process. The daemon's code must not catch it."""
 
 
 class GitHubProxy:
@@ -94,7 +94,7 @@ class Rig:
 
     Attributes:
         recorded: keep a flight recording, at ``settings.recording.path``.
-        whole: run the daemon with the HTTP client, the store and the rendering that a process has, and not with the
+        whole: run the daemon with the production HTTP client, store and rendering, and not with the
             cheap ones of ``parts``: for tests of metrics and pages. They take three times as long.
         options: further arguments of ``build_world``.
     """
@@ -130,7 +130,7 @@ class Rig:
         self.proxy = GitHubProxy(github_app(self.world))
         (self.folder / "token").write_text(self.world.github.token)
         self.settings: Settings = parse(json.dumps(self.document()), str(self.folder / "config.yaml"))
-        # What the store's file goes through in a crash has tests of its own; this one outlives every daemon in memory.
+        # Crash safety of the store's file has its own tests. This store is in memory, and outlives every daemon.
         self.store = self.make_store()
         self.daemon = self.start()
         self.status: Status | None = None
@@ -189,10 +189,10 @@ class Rig:
         )
 
     def crash(self) -> None:
-        """The process is gone without a word; the next one starts on what it left."""
+        """Crash the daemon; the next one starts from the state that it left."""
         self.proxy.last = None
         self.daemon = self.start()
-        # What was due while no daemon ran is not made up for.
+        # Work that was due while no daemon ran is skipped.
         self._next_poll, self._next_cycle = (max(at, self.clock.now()) for at in (self._next_poll, self._next_cycle))
 
     async def run(
@@ -202,10 +202,10 @@ class Rig:
         *,
         watch: Callable[[Status], None] | None = None,
     ) -> Status:
-        """Let the world and the daemon run; stops early once ``until`` says so; ``watch`` is shown every cycle.
+        """Run the world and the daemon, stopping early once ``until`` is true. ``watch`` is called for every cycle.
 
         Raises:
-            AssertionError: when ``until`` has not said so in time.
+            AssertionError: ``until`` did not become true in time.
         """
         end = self.clock.now() + seconds
         timing = self.settings.fleet.timing
@@ -243,7 +243,7 @@ class Rig:
             await self.daemon.poll(target)
 
     def found(self, *codes: str) -> Callable[[Status], Finding | None]:
-        """A condition: one of these findings stands."""
+        """Return a condition that is true while one of these findings is reported."""
 
         def look(status: Status) -> Finding | None:
             return next((item for item in status.assessment.findings if item.code in codes), None)
@@ -251,7 +251,7 @@ class Rig:
         return look
 
     def codes(self) -> set[str]:
-        """The codes of every finding that stands."""
+        """Return the codes of all current findings."""
         assert self.status is not None
         return {item.code for item in self.status.assessment.findings}
 
@@ -261,7 +261,7 @@ class Rig:
         return tuple(switch for switch in self.status.switches if not switch.kind.routine)
 
     def serving(self) -> set[str]:
-        """The clusters whose group lets jobs in: GitHub's truth, not the daemon's belief."""
+        """Return the clusters whose group admits jobs, according to GitHub and not to the daemon."""
         canary = self.world.github.repository(CANARY)
         repositories = [one for one in self.world.github.repositories.values() if one != canary]
         clusters = [name for names in self.regions.values() for name in names]
@@ -282,7 +282,7 @@ class Rig:
 
 
 def about_to_switch(status: Status) -> bool:
-    """Whether only time is missing, and the next poll confirms the fault."""
+    """Return whether the next poll will confirm the fault, with nothing else blocking the switch."""
     blocks = status.decisions["linux"].blocks
     due = [block.clears_at for block in blocks if block.code is BlockCode.NOT_CONFIRMED and block.clears_at]
     return len(blocks) == len(due) == 1 and due[0] <= status.at + status.fleet.timing.poll

@@ -84,7 +84,7 @@ def _lacks_prerequisites(effect, expected, actual, reference) -> bool:
 
 
 def neglect(actual: Record, broken: Collection[str], listed: Collection[int]) -> Iterator[str]:
-    """Yield each job that is stuck or was cancelled, and whose run is not listed for a person.
+    """Yield each job that is stuck or was cancelled, and whose run is not listed for the operator.
 
     Args:
         actual: the world at the end of the hour.

@@ -29,7 +29,7 @@ def app_bench(key_file: Path, *, url: str = "https://github.com/acme", sentinels
 
 
 def minted(github: ScriptedGitHub, lasts: float = 3600.0) -> Answer:
-    """A new token each time; its end is told by GitHub's clock, to the second."""
+    """Issue a new token each time. Its expiry is by GitHub's clock, to the second."""
 
     def answer(request: object) -> object:
         ends = datetime.fromtimestamp(github.clock.at - github.skew + lasts, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -36,7 +36,7 @@ _Send = Callable[[_Message], Awaitable[None]]
 
 
 class Tally:
-    """Counts what goes over the line to an application, by kind: everything, and what is not answered 304."""
+    """Counts the requests to an application by kind: all of them, and those not answered with 304."""
 
     def __init__(self) -> None:
         self.sent: Counter[Kind] = Counter()
@@ -48,7 +48,7 @@ class Tally:
         self.counted.clear()
 
     def around(self, app: AsgiApp) -> AsgiApp:
-        """The application, counted."""
+        """Wrap the application so that its requests are counted."""
 
         async def counted(scope: _Message, receive: Callable[[], Awaitable[_Message]], send: _Send) -> None:
             kind = next(kind for pattern, kind in _KINDS if pattern.search(scope["path"]))
@@ -91,7 +91,7 @@ class Organisation:
         return world, (Pool("linux", "main", "acme", tuple(members)),)
 
     def access(self, folder: Path, token: str) -> GitHubAccess:
-        """How to reach it, with what that needs written to ``folder``."""
+        """Return the settings for reaching it, and write the files that they need to ``folder``."""
         url = GitHubUrl.parse(self.url)
         sentinels = tuple(f"r{number}" for number in range(self.sentinels))
         secret = folder / "secret"
@@ -104,11 +104,11 @@ class Organisation:
 
 
 Figures = dict[Kind, tuple[int, int]]
-"""By kind, what is sent and what of it counts."""
+"""The requests by kind: all that are sent, and those that count against the rate limit."""
 
 
 async def measure(plan: Organisation, folder: Path, hours: int) -> tuple[list[Figures], Figures]:
-    """What went over the line in each hour, and what was reckoned for the first one."""
+    """Return the requests sent in each hour, and the estimate for the first hour."""
     clock, tally, timing = SimClock(), Tally(), Timing()
     world, pools = plan.build(clock)
     access, page_access = plan.access(folder, world.github.token), StatusPageAccess()

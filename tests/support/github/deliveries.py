@@ -13,7 +13,7 @@ def timestamp(at: float) -> str:
 
 
 def job(number: int, status: str, created: float, **more: object) -> Json:
-    """A job as both a delivery and REST tell of it."""
+    """Return a job as it appears in both a delivery and the REST API."""
     known: Json = {
         "id": number,
         "run_id": 7,

@@ -81,7 +81,7 @@ class ScriptedGitHub:
             self.clock.at,
         )
         self.seen.append(seen)
-        await asyncio.sleep(0)  # Others get their turn, as they do over a network.
+        await asyncio.sleep(0)  # Yield to other tasks, as a network request would.
         script = self.scripts.get(f"{seen.method} {seen.path}")
         if not script:
             response = reply({"message": "Not Found"}, 404)(request)
@@ -103,7 +103,7 @@ def reply(body: object, status: int = 200, /, **headers: str) -> Answer:
 
 
 def tagged(body: object, **headers: str) -> Answer:
-    """An answer with an ETag that depends on the token, as GitHub's do; 304 to whoever has it already."""
+    """Return a response whose ETag depends on the token, as GitHub's do; 304 if the client already has it."""
 
     def answer(request: Request) -> Response:
         raw = json.dumps(body).encode()
@@ -133,7 +133,7 @@ def paged(key: str, items: list[dict[str, object]], *, linked: bool = True, tota
 
 
 def group(number: int, name: str, visibility: str = "selected", **more: object) -> dict[str, object]:
-    """A runner group as REST tells it."""
+    """Return a runner group in the format of the REST API."""
     payload: dict[str, object] = {
         "id": number,
         "name": name,
@@ -158,7 +158,7 @@ def repositories(*numbers: int) -> list[dict[str, object]]:
 
 
 def runner(number: int, *, group_id: int = 2, online: bool = True, busy: bool = False) -> dict[str, object]:
-    """A runner as REST tells it."""
+    """Return a runner in the format of the REST API."""
     status = "online" if online else "offline"
     return {"id": number, "runner_group_id": group_id, "name": f"r-{number}", "os": "linux", "status": status,
             "busy": busy, "labels": [{"id": 1, "name": "arc-linux", "type": "read-only"}]}  # fmt: skip

@@ -24,7 +24,7 @@ _RESTRICTING = frozenset({"pause", "drain", "failover", "switchover"})
 
 
 class LoggedRig(ScenarioRig):
-    """A scenario's rig with a log of its jobs, and a witness of what the daemon says."""
+    """A scenario's rig with a log of its jobs, and a record of what the daemon reports."""
 
     def __post_init__(self) -> None:
         self.witness = Witness(lambda: self.clock.now())  # noqa: PLW0108 - the clock does not exist yet
@@ -64,7 +64,7 @@ class Comparison:
 
 
 async def compare(scenario: Scenario, folder: Path, look: Callable[[Status], None] | None = None) -> Comparison:
-    """Play a scenario twice; its own expectations are ignored. ``look`` is shown every cycle of the daemon."""
+    """Play a scenario twice, ignoring its own expectations. ``look`` is called for every cycle of the daemon."""
     _, rig = await play(scenario, folder, RigWithoutForecasts, look=look, judged=False)
     return await compare_played(scenario, rig, look)
 

@@ -36,7 +36,7 @@ def folder(environ: Mapping[str, str] = os.environ) -> Path:
 
 
 def program(major: int) -> Path:
-    """Return where a Helm lies."""
+    """Return the path of a Helm binary."""
     return folder() / f"helm-{major}"
 
 
@@ -46,7 +46,7 @@ def crd_files() -> list[Path]:
 
 
 def missing() -> str | None:
-    """Return a sentence that says what to do before these tests can run; None where all is there."""
+    """Return what to do before these tests can run; None if nothing is missing."""
     if _lacking() or not all(path.is_file() for path in crd_files()):
         return f"Helm and the Prometheus operator's CRDs are not built in {folder()}: run `make kube` (needs Go)"
     return None
@@ -61,7 +61,7 @@ def helm(*arguments: str, major: int = NEWEST, cwd: Path | None = None) -> subpr
 
 
 def ldflags() -> str:
-    """Return the linker flags by which Helm 3 knows the newest Kubernetes that it is for, as in Helm's own build."""
+    """Return the linker flags that set the newest Kubernetes version that Helm 3 supports, as Helm's own build does."""
     minor = pinned("k8s.io/client-go", MODULE / "go.mod").split(".")[1]
     packages = ("chartutil", "lint/rules")
     return " ".join(["-s -w", *(f"-X helm.sh/helm/v3/pkg/{name}.k8sVersionMinor={minor}" for name in packages)])

@@ -1,4 +1,4 @@
-"""The chart as people use it: rendered with values, into objects."""
+"""Render the chart with values into objects, as users do."""
 
 from collections.abc import Iterable
 from pathlib import Path

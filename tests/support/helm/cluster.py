@@ -1,4 +1,4 @@
-"""A real API server that takes what the chart makes."""
+"""A real API server that accepts the chart's objects."""
 
 from functools import cache
 from typing import Any
@@ -12,7 +12,7 @@ APPLY = "application/apply-patch+yaml"
 
 
 class Cluster:
-    """An API server with the Prometheus operator's kinds, and a namespace that takes restricted pods alone.
+    """An API server with the Prometheus operator's kinds, and a namespace that admits only restricted pods.
 
     Attributes:
         plane: its control plane.
@@ -26,7 +26,7 @@ class Cluster:
         """Apply an object, server-side and with strict validation of its fields.
 
         Raises:
-            Refused: the API server does not take it.
+            Refused: the API server rejects it.
         """
         query = f"fieldManager=test&fieldValidation=Strict&force=true{'&dryRun=All' if dry_run else ''}"
         path = f"{self.path(document)}?{query}"
@@ -34,7 +34,7 @@ class Cluster:
         return answer
 
     def path(self, document: Object) -> str:
-        """Where an object lies."""
+        """Return an object's API path."""
         root, plural, namespaced = self._collection(document["apiVersion"], document["kind"])
         namespace = document["metadata"].get("namespace", NAMESPACE)
         inside = f"/namespaces/{namespace}" if namespaced else ""
@@ -48,7 +48,7 @@ class Cluster:
 
 
 def prepared(plane: ControlPlane) -> Cluster:
-    """Make a running control plane such a cluster."""
+    """Set up a running control plane as a ``Cluster``."""
     plane.apply_crds(crd_files())
     enforced = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
     plane.ensure("/api/v1/namespaces", {"metadata": {"name": NAMESPACE, "labels": enforced}})

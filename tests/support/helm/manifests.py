@@ -29,7 +29,7 @@ def manifests() -> dict[Path, str]:
 
 
 def _operators() -> str:
-    """What only a cluster with the Prometheus operator knows."""
+    """Return the manifest of the objects that need the Prometheus operator."""
     values = VALUES["replicas"]
     made = f"# Generated from deploy/chart and {values.relative_to(ROOT)} by 'make manifests'.\n"
     return made + _OF_HELM.sub("", template(values, options=("--show-only", "templates/servicemonitor.yaml")))
@@ -44,7 +44,7 @@ def _plain(name: str) -> str:
 
 
 def main() -> int:
-    """Write them; 1 where Helm is not built."""
+    """Write the manifests; return 1 if Helm is not built."""
     if lacking := missing():
         sys.stdout.write(f"{lacking}\n")
         return 1

@@ -19,12 +19,12 @@ START: Final = (
     " pod.SERVICE_TOKEN_FILENAME, pod.SERVICE_CERT_FILENAME = f'{folder}/token', f'{folder}/ca.crt';"
     " from monitor.cli.main import main; main()"
 )
-"""The command line, with the service account's files where we may write."""
+"""The command line, with the service account's files in a writable folder."""
 
 
 @dataclass(frozen=True)
 class Pod:
-    """What a kubelet would make of a pod.
+    """A pod, set up as a kubelet would.
 
     Attributes:
         folder: stands for the pod's ``/``; recreated for each pod.
@@ -64,7 +64,7 @@ class Pod:
 
     @cached_property
     def _config(self) -> Path:
-        """Write the files of every volume; where the configuration lies."""
+        """Write the files of every volume; return the path of the configuration."""
         volumes = {one["name"]: one for one in self.spec["volumes"]}
         for mount in self._container["volumeMounts"]:
             where = self.folder / mount["mountPath"].lstrip("/")
@@ -74,14 +74,14 @@ class Pod:
                 (where / name).write_bytes(content)
         environ = {one["name"]: one.get("value", "") for one in self._container["env"]}
         path = self.folder / str(environ["ARC_MONITOR_CONFIG"]).lstrip("/")
-        # The paths are ours, and so is the network.
+        # Use the test's own paths and network.
         text = path.read_text("utf-8").replace(ETC, f"{self.folder}{ETC}").replace("0.0.0.0", "127.0.0.1")  # noqa: S104
         path.write_text(text, "utf-8")
         return path
 
     @cached_property
     def _program(self) -> Path:
-        """Write ``arc-monitor`` as the image has it on its PATH, with the service account of the pod; where it lies."""
+        """Write ``arc-monitor`` as it is on the image's PATH, with the pod's service account; return its path."""
         path = self.folder / "bin" / "arc-monitor"
         path.parent.mkdir(parents=True)
         path.write_text(f'#!/bin/sh\nexec {sys.executable} -c "{START}" {self._service_account()} "$@"\n', "utf-8")
@@ -89,7 +89,7 @@ class Pod:
         return path
 
     def _files(self, volume: Object) -> dict[str, bytes]:
-        """What a volume holds, as the API server tells it."""
+        """Return a volume's contents, read from the API server."""
         if "configMap" in volume:
             data = self._read("configmaps", volume["configMap"]["name"])["data"]
             return {name: text.encode() for name, text in data.items()}

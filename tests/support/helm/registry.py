@@ -1,4 +1,4 @@
-"""A registry for charts on this machine: as much of the OCI distribution protocol as Helm speaks."""
+"""A local chart registry, with as much of the OCI distribution protocol as Helm uses."""
 
 import hashlib
 import re
@@ -59,7 +59,7 @@ class _Handler(BaseHTTPRequestHandler):
 
 @contextmanager
 def registry() -> Iterator[str]:
-    """Serve one; its host and port."""
+    """Serve a registry; yield its host and port."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True)
     thread.start()

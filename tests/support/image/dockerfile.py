@@ -1,6 +1,6 @@
 """The Dockerfile, carried out without a container engine: the same commands, with its folders below one of ours.
 
-What a container engine adds is not shown by this: the base image, its own Python, layers, and the file system's wall.
+This does not cover what a container engine adds: the base image, its Python, layers, and file system isolation.
 """
 
 import ensurepip
@@ -30,7 +30,7 @@ def instructions(path: Path = ROOT / "Dockerfile") -> list[tuple[str, str]]:
 
 
 def only(name: str) -> str:
-    """The value of an instruction that stands there once."""
+    """Return the value of an instruction that appears exactly once."""
     [value] = [value for each, value in instructions() if each == name]
     return value
 
@@ -49,7 +49,7 @@ class Image:
     _here: Path = Path("/")
 
     def here(self, text: str) -> str:
-        """A text with the image's paths where ours are."""
+        """Replace the image's paths in a text with the local ones."""
         return re.sub(rf"(?<![\w.])({'|'.join(map(re.escape, FOLDERS))})\b", rf"{self.root}\1", text)
 
     def build(self) -> None:
@@ -81,7 +81,7 @@ class Image:
         return [str(self.root / "opt/arc-monitor/bin" / program), *arguments]
 
     def as_user(self) -> dict[str, Any]:
-        """Arguments of ``subprocess`` by which a process runs as the image's user, with the image's variables alone."""
+        """Return ``subprocess`` arguments that run a process as the image's user, with only the image's variables."""
         path = f"{self.root}/opt/arc-monitor/bin:/usr/bin:/bin"
         return {**_user(), "env": self.environ | {"PATH": path}, "cwd": self.here(self._working_folder())}
 

@@ -45,7 +45,7 @@ Type 'help' for what can be broken here, 'quit' to end it all.
 
 
 class Breaker(cmd.Cmd):
-    """Reads what is to be broken or mended, a line at a time."""
+    """Reads commands that inject or clear faults, one per line."""
 
     prompt = "break> "
     doc_header = "What can be typed ('help WORD' says more):"
@@ -60,7 +60,7 @@ class Breaker(cmd.Cmd):
         print(text, file=self.stdout, flush=True)
 
     def onecmd(self, line: str) -> bool:
-        """Carry one line out; what can't be done is said and changes nothing."""
+        """Run one line. A command that fails prints an error and changes nothing."""
         try:
             return bool(super().onecmd("quit" if line == "EOF" else line))
         except (KeyError, ValueError, TypeError) as error:
@@ -68,7 +68,7 @@ class Breaker(cmd.Cmd):
             return False
 
     def emptyline(self) -> bool:
-        """Do nothing, where ``cmd`` would do the last thing again."""
+        """Do nothing; by default ``cmd`` would repeat the last command."""
         return False
 
     def _region(self, name: str) -> Region:
@@ -151,12 +151,12 @@ class Breaker(cmd.Cmd):
 
 
 def counting(region: str) -> Callable[..., JobCounts]:
-    """A question to the simulated GitHub: the jobs of a region."""
+    """Return a query that counts a region's jobs in the simulated GitHub."""
     return lambda world: world.jobs.counts(region)
 
 
 def number(text: str) -> object:
-    """The number that a text is, or the text."""
+    """Parse the text as a number; return it unchanged if it is not one."""
     for kind in (int, float):
         try:
             return kind(text)
@@ -166,7 +166,7 @@ def number(text: str) -> object:
 
 
 def main() -> int:
-    """Set the scene, say how to watch it, and break what is asked for."""
+    """Start the scene, print how to monitor it, and inject the requested faults."""
     parser = argparse.ArgumentParser(prog="integration.by_hand", description=__doc__)
     parser.add_argument(
         "--folder", type=Path, help="where the configuration and the daemon's store go; kept afterwards"

@@ -1,4 +1,4 @@
-"""The daemon as people run it: a configuration file, a process, its HTTP API, and the commands."""
+"""The daemon as users run it: a configuration file, a process, its HTTP API, and the commands."""
 
 import http.client
 import os
@@ -21,7 +21,7 @@ from monitor.status.schema import FindingDoc, MemberDoc, PoolDoc, StatusDocument
 T = TypeVar("T")
 
 TIMEOUT: Final = 60.0
-"""Seconds after which a condition is given up; a busy machine needs a tenth of that."""
+"""Seconds to wait for a condition; a busy machine needs a tenth of that."""
 
 CONFIRM_READINGS: Final = 3
 POLICY: Final = {
@@ -42,7 +42,7 @@ TIMING: Final = {
     "quiet_start": "2s",
     # A frozen API costs a poll its whole timeout: two such polls are still fresh.
     "freshness": "6s",
-    # Two API servers, a GitHub and a daemon on a small machine: being late by less is nothing to be blind for.
+    # Two API servers, a GitHub and a daemon share a small machine, so shorter delays must not count as missing data.
     "late": "4s",
     "blind_hold": "2s",
 }
@@ -91,7 +91,7 @@ def write_configuration(folder: Path, scene: Scene) -> Path:
 
 
 def patient(config: Path) -> Path:
-    """Wait for answers as long as a real configuration does: nothing here is about being slow, or switching."""
+    """Set production timeouts and mode ``observe``, for tests that are not about slowness or switching."""
     document = yaml.safe_load(config.read_text("utf-8"))
     document["defaults"]["mode"] = "observe"
     document["timing"] |= {"request_timeout": "10s", "lease": "30s", "freshness": "30s"}
@@ -135,14 +135,14 @@ class Daemon:
         self.address = str(yaml.safe_load(self.config.read_text("utf-8"))["web"]["listen"])
 
     def start(self) -> None:
-        """Start it, or start it again on what its store holds."""
+        """Start the daemon, or restart it with its stored state."""
         command = [*self.program, "run", "--config", str(self.config)]
         environ = {**os.environ, **self.environ}
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environ)
 
     def kill(self) -> None:
-        """End it by SIGKILL: it says nothing and cleans nothing up."""
+        """Send SIGKILL, so that the daemon logs nothing and cleans nothing up."""
         if self._process is not None:
             self._process.kill()
             self._process.wait()
@@ -161,7 +161,7 @@ class Daemon:
             process.wait()
 
     def status(self) -> StatusDocument | None:
-        """What it says now over HTTP; None while it says nothing.
+        """Return the current status over HTTP; None while the daemon does not respond.
 
         Raises:
             AssertionError: it has ended.
@@ -183,15 +183,15 @@ class Daemon:
         return self._last
 
     def now(self) -> StatusDocument:
-        """A status made from now on."""
+        """Return a status that was generated after this call."""
         asked_at = time.time()
         return self.until(lambda status: status if status.at >= asked_at else None, "a new status")
 
     def until(self, condition: Callable[[StatusDocument], T | None], what: str, seconds: float = TIMEOUT) -> T:
-        """Look again and again until the condition gives something; what it gave.
+        """Poll the status until the condition returns a result, and return it.
 
         Raises:
-            AssertionError: it gave nothing in all that time; with what the daemon says instead.
+            AssertionError: the wait timed out; the message shows the daemon's status.
         """
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
@@ -202,7 +202,7 @@ class Daemon:
         raise AssertionError(f"after {seconds:.0f}s still not: {what}\n{self.diagnostics()}")
 
     def diagnostics(self) -> str:
-        """What it said last, and the end of its log."""
+        """Return the last status and the end of the log."""
         lines = self.log.read_text("utf-8", errors="replace").splitlines()[-30:] if self.log.exists() else []
         return "\n".join([*(summary(self._last) if self._last else ()), "--- the end of its log", *lines])
 
@@ -230,7 +230,7 @@ def findings(status: StatusDocument) -> list[FindingDoc]:
 
 
 def found(status: StatusDocument, code: str) -> FindingDoc | None:
-    """The finding of that code, if it stands."""
+    """Return the current finding with this code, if any."""
     return next((item for item in findings(status) if item.code == code), None)
 
 

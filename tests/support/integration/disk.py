@@ -15,11 +15,11 @@ ROOM: Final = 8 << 20
 """Bytes that the file system has."""
 
 NOTHING: Final = 1
-"""Bytes that a file of a process may have when the limit stands for a full disk: none can be written on."""
+"""The file size limit in bytes that simulates a full disk: no file can grow."""
 
 
 class Disk(Protocol):
-    """Where the store lies.
+    """The disk that holds the store.
 
     Attributes:
         folder: a folder on it.
@@ -28,7 +28,7 @@ class Disk(Protocol):
     folder: Path
 
     def fill(self, pid: int) -> None:
-        """Leave not one byte; ``pid`` is the process that is to find none."""
+        """Use up all free space for the process ``pid``."""
 
     def free(self, pid: int) -> None:
         """Make room again."""
@@ -36,7 +36,7 @@ class Disk(Protocol):
 
 @dataclass
 class FileSystem:
-    """One of its own, filled by a file that takes all of its room: what happens to people."""
+    """A separate file system, filled by one large file, as happens in production."""
 
     folder: Path
 
@@ -57,7 +57,7 @@ class FileSystem:
 
 @dataclass
 class Limit:
-    """Any folder, and a limit that the running process is given from outside: where nothing may be mounted."""
+    """Any folder, with a file size limit set on the running process. For machines that don't allow mounting."""
 
     folder: Path
 
@@ -78,7 +78,7 @@ def file_system(folder: Path) -> Iterator[FileSystem]:
     """A small file system of its own, mounted at a new folder for as long as the block lasts.
 
     Raises:
-        subprocess.CalledProcessError: this machine lets nobody mount.
+        subprocess.CalledProcessError: this machine does not allow mounting.
     """
     folder.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={ROOM}", "arc-monitor-test", folder], check=True,

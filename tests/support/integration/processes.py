@@ -20,7 +20,7 @@ from support.kube.controlplane import ADMIN, TIMEOUT, until
 from support.sim.build import folder as programs
 
 PAUSE: Final = 0.5
-"""Seconds for which a dead pod is seen, and for which the next one waits to be started."""
+"""Seconds for which an exited pod stays visible, and for which the next one waits to start."""
 
 
 @dataclass
@@ -82,7 +82,7 @@ def environment(region: Region, where: Path, config: dict[str, object]) -> dict[
 
 @contextmanager
 def listener_pod(arc: Arc, listener: str, environ: dict[str, str]) -> Iterator[ListenerPod]:
-    """Run a listener's pod until the block ends; its process is then told to stop, and its session closed."""
+    """Run a listener's pod until the block ends; then stop its process and close its session."""
     program = os.environ.get("ARC_LISTENER") or str(programs() / "listener")
     pod, stop_requested = ListenerPod(), threading.Event()
     running: list[subprocess.Popen[str]] = []

@@ -1,4 +1,4 @@
-"""One real cluster: its own kube-apiserver and etcd, ARC played in it, and the faults that it can be given.
+"""One real cluster: its own kube-apiserver and etcd, a simulated ARC, and the faults that can be injected.
 
 Everything here blocks, and may be called from several threads.
 """
@@ -28,10 +28,10 @@ NO_COUNTS: Final = [{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3S
 """Makes the definition of 0.14.2 accept what ARC 0.15.0 writes, which counts no runners there (ARC#4557)."""
 
 BEAT: Final = 15.0
-"""Seconds between two lines of a living listener; ARC's writes one every 50."""
+"""Seconds between two log lines of a healthy listener; ARC's writes one every 50."""
 
 MOMENT: Final = 0.4
-"""Seconds for which a pod in a conflict loop runs, is seen dead, and waits to be started: 20 to 30 die in a minute."""
+"""Seconds that a pod in a conflict loop spends running, exited, and waiting to start: 20 to 30 exit per minute."""
 
 
 @dataclass(frozen=True)
@@ -71,7 +71,7 @@ class Region:
     # What is installed.
 
     def reset(self, version: str) -> None:
-        """Bring the API server back where it is broken, and take everything of ARC away but its controller.
+        """Restore the API server if it is broken, and remove all of ARC except its controller.
 
         Args:
             version: the release that is installed from now on.
@@ -104,7 +104,7 @@ class Region:
         return self._install(self.second, scale_set_id, url, group)
 
     def uninstall_second(self, listener: str) -> None:
-        """Take the second installation away again."""
+        """Remove the second installation."""
         with self._lock:
             self._beats.pop(listener, None)
             self._shown.pop(self.second, None)
@@ -113,14 +113,14 @@ class Region:
                 self._delete_all(kind, SECOND_NAMESPACE)
 
     def serve(self, listener: str) -> None:
-        """Let a listener run and say that it has its session."""
+        """Start a listener, and log that it has its session."""
         with self._lock:
             self.arc.listener_running(listener)
             self._beats[listener] = 0.0
             self.beat()
 
     def hand_over(self, listener: str) -> None:
-        """Write nothing for a listener any more, and take its pod away: a process is to speak for it."""
+        """Stop simulating a listener and delete its pod, so that a real process can take its place."""
         with self._lock:
             self._beats.pop(listener, None)
             self.arc.delete_pod(listener)
@@ -145,7 +145,7 @@ class Region:
     def _delete_all(self, kind: str, namespace: str) -> None:
         self.plane.request("DELETE", f"/apis/{GROUP}/v1alpha1/namespaces/{namespace}/{kind}")
 
-    # What goes on.
+    # Normal operation.
 
     def show(self, runners: Runners, arc: Arc | None = None) -> None:
         """Let the scale set have these runners, unless the API server is broken: then ARC can't write either."""
@@ -162,7 +162,7 @@ class Region:
                 self._shown[arc] = runners
 
     def beat(self) -> None:
-        """Let every living listener write its line when it is due."""
+        """Write the periodic log line of every running listener, when it is due."""
         now = time.time()
         with self._lock:
             for listener, last in self._beats.items():
@@ -172,16 +172,16 @@ class Region:
 
     @contextmanager
     def losing_session(self, listener: str, scale_set_id: int, *, termination_message: bool) -> Iterator[None]:
-        """Let a listener be refused its session again and again, as ARC's is that lost it to another cluster.
+        """Refuse a listener its session repeatedly, as when ARC's listener has lost it to another cluster.
 
-        Inside the block it has died once already. Its pod runs for a moment, says the line that ARC's listener says,
-        ends, is deleted and recreated: same name, new UID, restart count 0.
+        Inside the block it has already exited once. Its pod runs briefly, logs the same line as ARC's listener,
+        exits, and is deleted and recreated: same name, new UID, restart count 0.
 
         Args:
             listener: whose pod it is.
             scale_set_id: id of the scale set at GitHub.
             termination_message: whether the pod's status repeats the last line; by default ARC's template does not let
-                it, and the log of a pod that lives for a moment is all that there is.
+                it, and the only evidence is the log of a short-lived pod.
         """
         arc = replace(self.arc, fallback_to_logs=termination_message)
         chain = self.texts.conflict(SCALE_SET, scale_set_id)
@@ -199,7 +199,7 @@ class Region:
             for act in itertools.cycle((lambda: arc.listener_running(listener), die, make_anew)):
                 with self._lock:
                     act()
-                # The pod's own short lives: until it is refused, until the controller sees it, until it is started.
+                # The pod's short phases: until it is refused, until the controller sees it, until it is started.
                 if stop_requested.wait(MOMENT):
                     return
 
@@ -215,10 +215,10 @@ class Region:
             stop_requested.set()
             thread.join()
 
-    # What breaks.
+    # Faults.
 
     def kill(self) -> None:
-        """Let the API server be gone: connections are refused."""
+        """Kill the API server: connections are refused."""
         with self._lock:
             self._broken = "killed"
             self.plane.kill()
@@ -230,7 +230,7 @@ class Region:
             self.plane.freeze()
 
     def heal(self) -> None:
-        """Bring the API server back from either."""
+        """Restore a killed or frozen API server."""
         with self._lock:
             match self._broken:
                 case "frozen":
@@ -241,7 +241,7 @@ class Region:
 
     @contextmanager
     def without_right(self, resource: str, verb: str = "") -> Iterator[None]:
-        """Let the daemon's user not read one resource, such as ``events``, or not in one way, such as ``watch``."""
+        """Revoke the daemon's permission for one resource, such as ``events``, or one verb, such as ``watch``."""
         fewer = [
             {"apiGroups": [group], "resources": [one], "verbs": [way]}
             for group, one, way in rights()
@@ -254,7 +254,7 @@ class Region:
             self._grant(READER_RULES)
 
     def _grant(self, rules: Sequence[Mapping[str, list[str]]]) -> None:
-        """Set the reader's rules, and wait until the authorizer, which learns of them by a watch, goes by them."""
+        """Set the reader's rules, and wait until the authorizer, which gets them through a watch, applies them."""
         role = f"/apis/rbac.authorization.k8s.io/v1/clusterroles/{READER}"
         self.plane.request("PATCH", role, {"rules": rules}, media=MERGE)
         wanted = single(rules)
@@ -269,12 +269,12 @@ class Region:
 
 
 def rights() -> list[tuple[str, str, str]]:
-    """Every single right of the daemon's user: API group, resource, verb."""
+    """Return each permission of the daemon's user: API group, resource, verb."""
     return single(READER_RULES)
 
 
 def single(rules: Iterable[Mapping[str, list[str]]]) -> list[tuple[str, str, str]]:
-    """Every single right that rules give: API group, resource, verb."""
+    """Return each permission that the rules grant: API group, resource, verb."""
     return [
         (group, resource, verb)
         for rule in rules

@@ -34,13 +34,13 @@ FOLLOW: Final = 0.2
 
 @dataclass
 class Scene:
-    """What a test plays with.
+    """The clusters and the simulated GitHub of one test.
 
     Attributes:
-        regions: by name, the serving one first.
+        regions: by name, the active one first.
         places: where the simulated GitHub is served.
         listeners: name of each region's listener.
-        shown: which ARC shows the runners of which of GitHub's clusters; every region its own unless a test says else.
+        shown: which ARC shows the runners of each simulated cluster; by default, that of the same region.
     """
 
     regions: dict[str, Region]
@@ -50,34 +50,34 @@ class Scene:
     listeners: dict[str, str] = field(default_factory=dict)
     shown: dict[str, tuple[Region, Arc]] = field(default_factory=dict)
     _showing: threading.Lock = field(default_factory=threading.Lock)
-    """Held while runners are shown, and while it changes where."""
+    """Held while runners are mirrored, and while ``shown`` changes."""
 
     def github(self, ask: Callable[[World], T]) -> T:
-        """Ask the simulated GitHub, or change it, in the thread where it lives."""
+        """Query or change the simulated GitHub in its own thread."""
         return self._portal.call(ask, self._world)
 
     def start(self, fault: str, **arguments: object) -> None:
-        """Let something go wrong at the simulated GitHub or in its clusters."""
+        """Start a fault in the simulated GitHub or its clusters."""
         self.github(lambda world: world.faults.start(fault, **arguments))
 
     def clear(self, fault: str) -> None:
-        """Let it be well again."""
+        """Clear a fault."""
         self.github(lambda world: world.faults.clear(fault))
 
     def dark(self, name: str) -> None:
-        """Let a region lose its power: no API server, and GitHub hears no more of its listener and its runners."""
+        """Cut a region's power: its API server is down, and its listener and runners disconnect from GitHub."""
         self.regions[name].kill()
         self.start("region_dark", cluster=name)
 
     def light(self, name: str) -> None:
-        """Give a dark region its power back."""
+        """Restore a region's power."""
         self.regions[name].heal()
         self.regions[name].restart(self.listeners[name])
         self.clear("region_dark")
 
     @contextmanager
     def conflict(self, *, serving_one_loses: bool, termination_message: bool) -> Iterator[str]:
-        """Let a user install the serving region's scale set in the standby too: same name, same runner group.
+        """Install the active region's scale set in the standby too, with the same name and runner group.
 
         Args:
             serving_one_loses: the second listener takes the session and brings the jobs there; otherwise it is the one
@@ -85,7 +85,7 @@ class Scene:
             termination_message: see ``Region.losing_session``.
 
         Yields:
-            The region whose listener dies again and again.
+            The region whose listener is in a crash loop.
         """
         home, away = self.regions.values()
         number = self.scale_set_id(home.name)
@@ -121,7 +121,7 @@ class Scene:
         return self.github(lambda world: tuple(world.github.landed))
 
     def serving(self) -> set[str]:
-        """The regions whose runner group lets jobs in: GitHub's truth."""
+        """Return the regions whose runner group admits jobs, according to GitHub."""
 
         def look(world: World) -> set[str]:
             served = [one for one in world.github.repositories.values() if one.name != CANARY]
@@ -131,11 +131,11 @@ class Scene:
         return self.github(look)
 
     def completed(self, region: str) -> int:
-        """How many jobs have ended well in a region."""
+        """Return the number of jobs that have succeeded in a region."""
         return self.github(lambda world: world.jobs.counts(region).conclusions.get("success", 0))
 
     def install(self, version: str, warm: int) -> None:
-        """Install in the real clusters what the simulated GitHub knows of."""
+        """Install the simulated GitHub's scale sets in the real clusters."""
         until(lambda: self.github(self._registered), "every scale set is registered and has its session")
         for name, region in self.regions.items():
             region.reset(version)
@@ -143,7 +143,7 @@ class Scene:
             self.shown[name] = (region, region.arc)
 
     def follow(self) -> None:
-        """Show in the real clusters once what goes on in GitHub's."""
+        """Mirror the state of the simulated clusters into the real ones, once."""
         for name in self.regions:
             with self._showing:
                 region, arc = self.shown[name]

@@ -10,7 +10,7 @@ TIMEOUT = 10.0
 
 
 class Wire:
-    """Carries connections to one server until it is cut; from then on every one is reset and none is taken."""
+    """Forwards connections to one server until it is cut; then it resets them all and accepts no more."""
 
     def __init__(self, url: str) -> None:
         self._host, self._port = urlsplit(url).hostname, urlsplit(url).port
@@ -66,7 +66,7 @@ async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
             writer.write(data)
             await writer.drain()
     except OSError:
-        pass  # the other half of the connection is gone, which is what a cut is
+        pass  # the other half of the connection is gone, as expected after a cut
     finally:
         writer.close()
 

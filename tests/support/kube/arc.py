@@ -1,4 +1,4 @@
-"""ARC and a kubelet, played over the real API server: what they would write there, when the test says so.
+"""Simulate ARC and a kubelet on a real API server: write what they would write, when the test asks for it.
 
 No program of ARC runs. The objects are those that the simulated clusters have. Everything blocks; an async test calls
 it through `asyncio.to_thread`.
@@ -114,7 +114,7 @@ class Arc:
         Args:
             scale_set: name of the AutoscalingRunnerSet.
             group: the runner group that its name is made from, where that is no longer the scale set's: such a listener
-                is an orphan, which ARC no longer looks after.
+                is an orphan, which ARC no longer manages.
         """
         runner_set = self._get("autoscalingrunnersets", self.runners, scale_set)
         spec = runner_set["spec"]
@@ -179,7 +179,7 @@ class Arc:
         return str(made["metadata"]["uid"])
 
     def listener_running(self, name: str) -> str:
-        """Let the listener's container run, in a new pod where none is left alive; return the UID."""
+        """Start the listener's container, in a new pod if the old one has ended; return the UID."""
         pod = self._pod(name)
         if pod is not None and pod["status"]["phase"] in {"Failed", "Succeeded"}:
             self.delete_pod(name)

@@ -32,12 +32,12 @@ NEWER_GO = re.compile(r"requires go >= (\S+) \(running go ([^;)]+)")
 UNREACHABLE = re.compile(
     r"disabled by GOPROXY|dial tcp|no such host|i/o timeout|connection refused|TLS handshake|: 40[134] |: 50\d "
 )
-# etcd before 3.5 tells no progress on request: the API server can live with that, but logs errors all the time.
+# etcd before 3.5 can't report progress on request. The API server still works, but logs errors all the time.
 OLDEST_ETCD = (3, 5)
 
 
 class Missing(Exception):  # noqa: N818 - it names what is missing, not what went wrong
-    """Something the build needs is not there; the message says what, and what to install."""
+    """A prerequisite of the build is missing; the message names it and what to install."""
 
 
 def pinned(module: str, go_mod: Path) -> str:
@@ -73,7 +73,7 @@ def say(text: str) -> None:
 
 
 def ldflags(release: str) -> str:
-    """Return the linker flags that make the API server tell its release at /version, as Kubernetes' own build does."""
+    """Return linker flags that make the API server report its release at /version, as Kubernetes' own build does."""
     major, minor, _ = release.removeprefix("v").split(".", 2)
     values = {"gitVersion": release, "gitMajor": major, "gitMinor": minor}
     packages = ("k8s.io/component-base/version", "k8s.io/client-go/pkg/version")
@@ -81,7 +81,7 @@ def ldflags(release: str) -> str:
 
 
 def explain(output: str) -> str:
-    """Turn what go wrote before it gave up into one line that says what is missing."""
+    """Turn the output of a failed go command into one line that names what is missing."""
     if found := NEWER_GO.search(output):
         return f"missing: Go {found[1]} or later (this is {found[2].strip()}); install it from https://go.dev/dl/"
     last = next((line for line in reversed(output.splitlines()) if line.strip()), "go said nothing")
@@ -91,8 +91,8 @@ def explain(output: str) -> str:
 
 
 def go(module: Path, *arguments: str, total: int = 0) -> list[str]:
-    """Run go in a module's folder, telling about its progress, and return the lines it wrote."""
-    # No C compiler is needed, and no go.work above this checkout has a say.
+    """Run go in a module's folder, print its progress, and return its output lines."""
+    # No C compiler is needed, and any go.work above this checkout is ignored.
     environ = COLLECT_RARELY | os.environ | {"CGO_ENABLED": "0", "GOWORK": "off"}
     lines: list[str] = []
     fetched = compiled = 0
@@ -120,7 +120,7 @@ def go(module: Path, *arguments: str, total: int = 0) -> list[str]:
 
 
 def build(module: Path, programs: Mapping[str, Path], flags: str) -> None:
-    """Build programs in one go; each appears under its name only once all are whole.
+    """Build programs with one go command; they get their final names only once all are complete.
 
     Args:
         module: folder of the module that requires their source.
@@ -178,7 +178,7 @@ def installed_etcd() -> Path | None:
 
 
 def provide(where: Path) -> None:
-    """Put into the folder what it lacks."""
+    """Install the binaries that are missing from the folder."""
     kubernetes = ("kube-apiserver", *NODE_BINARIES)
     if absent(where, kubernetes):
         # All are replaced together, so that they are of one release.
@@ -200,7 +200,7 @@ def provide(where: Path) -> None:
 
 
 def provided(work: Callable[[], None], built: str) -> int:
-    """Build what is missing and say so, or what the machine lacks; return the exit code."""
+    """Build what is missing, and print the result or what the machine lacks; return the exit code."""
     try:
         work()
     except Missing as missing:

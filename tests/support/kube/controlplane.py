@@ -36,11 +36,11 @@ STATE: Final = "system:serviceaccount:arc-monitor:arc-monitor"
 """The service account of ``deploy/state-rbac.yaml``."""
 
 OPERATOR: Final = "on-call"
-"""An operator who may get the rights of that file's role for people."""
+"""An operator who may be granted that file's role for operators."""
 
 GROUP: Final = "actions.github.com"
 TIMEOUT: Final = 120.0
-"""Seconds after which a start is given up: a busy two-core machine needs about ten."""
+"""Seconds to wait for a start; a busy two-core machine needs about ten."""
 
 JSON: Final = "application/json"
 MERGE: Final = "application/merge-patch+json"
@@ -71,14 +71,14 @@ class Refused(Exception):  # noqa: N818 - the API server refused; nothing here i
 
 @dataclass(frozen=True)
 class Place:
-    """Where a control plane's processes run; the loopback interface unless told otherwise.
+    """Where a control plane's processes run; by default on the loopback interface.
 
     Attributes:
         address: of the API server.
         port: of the API server; 0 for any.
         enter: the command that runs another one there.
-        options: what the API server is told about the controllers beside it; there are none by default, so that nobody
-            makes the service accounts that its plugin would ask for.
+        options: the API server's options concerning the controllers. By default none run, so nothing
+            creates the service accounts that its plugin would require.
     """
 
     address: str = "127.0.0.1"
@@ -108,7 +108,7 @@ def crd_files() -> list[Path]:
 
 
 def missing() -> str | None:
-    """Return a sentence that says what to install before these tests can run; None where all is there."""
+    """Return what to install before these tests can run; None if nothing is missing."""
     if find_assets() is None:
         return f"no kube-apiserver and etcd in {folder()}: run `make kube`"
     if not crd_files():
@@ -117,7 +117,7 @@ def missing() -> str | None:
 
 
 def until(condition: Callable[[], T | None], what: str, seconds: float = TIMEOUT) -> T:
-    """Ask again and again until something other than None (or False) comes back; give up after a while."""
+    """Poll until the result is neither None nor False, or time out."""
     deadline = time.monotonic() + seconds
     while True:
         if found := condition():
@@ -137,7 +137,7 @@ def tails(folder: Path) -> str:
 
 
 class ControlPlane:
-    """One cluster's API: authentication by token, RBAC, real storage; kubelet and controllers are others' business.
+    """One cluster's API: token authentication, RBAC and real storage, but no kubelet or controllers.
 
     As a context manager it is up inside the block and gone after it.
 
@@ -178,10 +178,10 @@ class ControlPlane:
         """The certificate that clients trust: the one the API server made for itself."""
         return self.folder / "certificates" / "apiserver.crt"
 
-    # Life and faults.
+    # Lifecycle and faults.
 
     def start(self) -> None:
-        """Start both processes and return when the API server says it is ready."""
+        """Start both processes, and wait until the API server reports ready."""
         self._write_credentials()
         self._port, self._etcd_port = self._place.port or held_port(), held_port()
         try:
@@ -220,7 +220,7 @@ class ControlPlane:
             os.waitid(os.P_PID, self._apiserver.pid, os.WSTOPPED)
 
     def thaw(self) -> None:
-        """Let a frozen API server go on."""
+        """Resume a frozen API server."""
         if self._apiserver is not None:
             self._apiserver.send_signal(signal.SIGCONT)
 
@@ -242,7 +242,7 @@ class ControlPlane:
             method: the HTTP method.
             path: path and query below the server's address.
             body: bytes as they are; anything else is sent as JSON.
-            user: whose token to show.
+            user: the user whose token is sent.
             media: the body's media type, such as MERGE for a merge patch.
             seconds: how long to wait for the server.
 
@@ -254,7 +254,7 @@ class ControlPlane:
             try:
                 return self._send(method, path, body, user=user, media=media, seconds=seconds)
             except Refused as refused:
-                # The server asks for patience while it opens the storage of a new or reloaded kind.
+                # The server asks clients to retry while it opens the storage of a new or reloaded kind.
                 if refused.status != 429 or time.monotonic() > deadline:
                     raise
             time.sleep(0.05)
@@ -268,7 +268,7 @@ class ControlPlane:
                 raise
 
     def kubeconfig(self, path: Path, user: str = READER, *, token: str | None = None, context: str = "kube") -> Path:
-        """Write an ordinary kubeconfig for a user, with another token than his where one is given; return its path."""
+        """Write an ordinary kubeconfig for a user, optionally with a different token; return its path."""
         ca = base64.b64encode(self.ca_file.read_bytes()).decode()
         config = {
             "apiVersion": "v1",
@@ -285,7 +285,7 @@ class ControlPlane:
     # Set-up.
 
     def apply_crds(self, files: Sequence[Path] | None = None) -> list[str]:
-        """Create custom resource definitions, ARC's unless told otherwise; return their names once all are served."""
+        """Create custom resource definitions, by default ARC's; return their names once all are served."""
         crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
         # Sent as they are: to read three megabytes of YAML in Python would take longer than the server does.
         made = [self.request("POST", crds, file.read_bytes(), media=YAML) for file in files or crd_files()]
@@ -427,7 +427,7 @@ class ControlPlane:
         return self._tls
 
     def _end(self) -> None:
-        # Killed rather than asked to leave: nothing is worth saving, and a drain takes seconds.
+        # Killed rather than terminated: nothing is worth saving, and a graceful shutdown takes seconds.
         self.kill()
         if self._etcd is not None:
             self._etcd.kill()

@@ -1,4 +1,4 @@
-"""A node's kubelet, as far as the API server asks it: the logs of containers that run nowhere."""
+"""The part of a kubelet that the API server calls: it serves the logs of simulated containers."""
 
 import datetime as dt
 import ipaddress
@@ -22,7 +22,7 @@ NODE: Final = "node-1"
 
 
 def write_certificate(path: Path) -> Path:
-    """Write a key and a certificate that it signed itself, for 127.0.0.1, into one file; return its path."""
+    """Write a key and a self-signed certificate for 127.0.0.1 into one file; return its path."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kubelet")])
     now = dt.datetime.now(dt.UTC)
@@ -49,7 +49,7 @@ def write_certificate(path: Path) -> Path:
 
 @dataclass
 class Log:
-    """The log of one pod's container; who follows it gets the end of it though a new pod of that name has begun."""
+    """The log of one pod's container. A follower gets all of it, even after a new pod of that name has started."""
 
     text: str = ""
 
@@ -124,7 +124,7 @@ class Kubelet:
                 self.wfile.write(content)
 
             def _follow(self, key: tuple[str, str], query: dict[str, list[str]]) -> None:
-                """Send what is there and what comes, until the pod is recreated and its log with it."""
+                """Send the existing lines and then new ones, until the pod and its log are recreated."""
                 self.send_response(200)
                 self.send_header("Content-Type", "text/plain")
                 self.send_header("Connection", "close")

@@ -36,7 +36,7 @@ class Pair:
 
 
 def make_pair(name: str, issuer: Pair | None = None, *, names: tuple[str, ...] = ()) -> Pair:
-    """A certificate of ``issuer``; an authority that signs itself where there is none."""
+    """Return a certificate signed by ``issuer``; without one, a self-signed authority."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     now = dt.datetime.now(dt.UTC)
@@ -61,15 +61,15 @@ def make_pair(name: str, issuer: Pair | None = None, *, names: tuple[str, ...] =
 
 @dataclass
 class Server:
-    """Answers every path with ``body``, to those who bring a token of ``tokens`` or a client certificate.
+    """Responds to every path with ``body``, for clients with one of ``tokens`` or a client certificate.
 
     Attributes:
         seen: the requests, as (path and query, Authorization, common name of the client's certificate).
-        headers: those of the newest request, repeated ones each.
-        hang: set to keep requests waiting until ``released``; ``hanging`` tells of each.
+        headers: those of the newest request, including repeated ones.
+        hang: set to keep requests waiting until ``released``; ``hanging`` signals each one.
         resets: how many of the next requests lose their connection.
         moved: where to redirect to; empty for nowhere.
-        lines: pieces of an answer that goes on, in place of ``body``; None breaks it off.
+        lines: chunks of a streamed response, in place of ``body``; None aborts it.
     """
 
     tokens: set[str] = field(default_factory=set)

@@ -1,4 +1,4 @@
-"""A cluster by script: a KubeTransport that answers from a dictionary, and a clock that only sleeping moves."""
+"""A scripted cluster: a KubeTransport that responds from a dictionary, and a clock that only sleeping advances."""
 
 import asyncio
 import json
@@ -39,7 +39,7 @@ POLLED_AT = objects.CREATED_AT + 3600.0
 
 
 class Feed:
-    """An answer that goes on: what is said is told to everybody who reads it, until it ends."""
+    """A streamed response: every reader gets each line, until the feed ends."""
 
     def __init__(self, *lines: bytes) -> None:
         self.lines = list(lines)
@@ -76,10 +76,10 @@ class Feed:
 
 @dataclass
 class Cluster:
-    """Implements KubeTransport; what no reply is written for is 404, and there are no job pods.
+    """Implements KubeTransport. Paths without a reply return 404, and there are no job pods.
 
     Attributes:
-        feeds: by path, the answers that go on: a feed, a refusal, or an error to raise.
+        feeds: the streamed responses by path: a feed, a refusal, or an error to raise.
     """
 
     replies: dict[str, Reply | Callable[[Params], Reply]] = field(default_factory=dict)

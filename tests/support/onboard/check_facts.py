@@ -61,7 +61,7 @@ def settings(**changes: Any) -> Settings:
 
 @dataclass
 class Found:
-    """Facts in the making: everything is well until a test says otherwise."""
+    """A builder of facts, which are all healthy until a test overrides them."""
 
     settings: Settings = field(default_factory=settings)
     github: Mapping[str, Any] = field(default_factory=dict)
@@ -111,7 +111,7 @@ def bad(rows: tuple[Row, ...]) -> list[Row]:
 
 
 def lone(**changes: Any) -> Row:
-    """The only row that is not passed."""
+    """Return the only row that did not pass."""
     found = bad(Found(**changes).rows())
     assert len(found) == 1, found
     return found[0]

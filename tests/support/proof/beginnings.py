@@ -1,4 +1,4 @@
-"""What an outsider asks of a switch that begins by itself: S10 to S15 and S24, from the faults that the test made."""
+"""Check the start of an automatic switch against the injected faults: rules S10 to S15 and S24."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -11,14 +11,14 @@ from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 
 DAY = 86_400.0
 SEEN_AFTER = 50.0
-"""Seconds within which a daemon that looks knows of a fault: the freshness of a reading, and a cycle."""
+"""Seconds within which a polling daemon detects a fault: the freshness of a reading, plus a cycle."""
 
 SURELY_SEEN_AFTER = 180.0
-"""The same for faults that show in jobs, which have to wait for a while first."""
+"""The same for faults that show only in jobs, which have to be queued for a while first."""
 
 LINGER = 45.0
-"""Seconds for which what a fault has done may be seen after it was healed; longer where jobs still wait for it and none
-has started since (``Beginning.waited``): for users it lasts."""
+"""Seconds for which a fault's effects may stay visible after it is cleared. Longer if jobs are still queued and none
+has started since (``Beginning.waited``), because users are still affected."""
 
 ROUTINE_PER_HOUR = 24
 """Most routine switches of one pool within an hour; more is flapping."""
@@ -32,11 +32,11 @@ FAILURES = frozenset(
 """Faults of one cluster that two independent paths show; only these may lead to an automatic failover."""
 
 IN_JOBS = frozenset({"runners_pending", "runners_failing", "listener_hang"})
-"""Those of them that nobody can see where no job goes: no readiness of a standby tells of them."""
+"""The ``FAILURES`` that are invisible without jobs, so that a standby's readiness does not reveal them."""
 
 
 class Broken(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pytest makes the class as it is imported
-    """A rule was broken. It is no ``Exception``, so that nothing in the daemon takes it for a fault of the world."""
+    """A rule was broken. It is not an ``Exception``, so that the daemon can't catch it as an ordinary error."""
 
     def __init__(self, rule: str, story: str) -> None:
         super().__init__(f"{rule}: {story}\nThe rule: {RULES[rule]}")
@@ -45,7 +45,7 @@ class Broken(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pyte
 
 @dataclass
 class Trouble:
-    """A fault that the test made. ``cluster`` is empty for one of GitHub; ``until`` None while it lasts."""
+    """An injected fault. ``cluster`` is empty for a fault of GitHub; ``until`` is None while it lasts."""
 
     kind: str
     cluster: str
@@ -53,13 +53,13 @@ class Trouble:
     until: float | None = None
 
     def lasts(self, now: float, *, for_seconds: float = SEEN_AFTER) -> bool:
-        """Whether it has been there for so long and still is."""
+        """Return whether the fault is still active and has lasted for at least this long."""
         return self.until is None and now - self.since >= for_seconds
 
 
 @dataclass(frozen=True)
 class Beginning:
-    """A switch that begins by itself, and the world at that moment.
+    """The start of an automatic switch, and the world at that moment.
 
     Attributes:
         state: the pool's state before it.
@@ -67,8 +67,8 @@ class Beginning:
         recent: every switch that is remembered.
         clusters: all that the pool is in.
         jumps: when a wall clock jumped.
-        waited: by cluster, since when a job is bound to it and no job has started there, by GitHub's own account;
-            without those where no job waits.
+        waited: by cluster, since when a job has been assigned to it and none has started there, according to GitHub.
+            Omits clusters without queued jobs.
     """
 
     intent: Intent
@@ -100,7 +100,7 @@ class Beginning:
 
     @property
     def before(self) -> list[Intent]:
-        """The pool's automatic switches of the last day, without this one and those that move nothing."""
+        """Return the pool's other automatic switches of the last day that change the active cluster."""
         return [
             one
             for one in self.recent
@@ -111,14 +111,14 @@ class Beginning:
 
     @property
     def limits(self) -> list[Intent]:
-        """Those of ``before`` that this one has to wait for: a failover for no return, and for none that was undone."""
+        """Return those of ``before`` that rate-limit this switch; for a failover, only failovers that undo nothing."""
         if self.intent.kind is not SwitchKind.FAILOVER:
             return self.before
         return [one for one in self.before if one.kind is SwitchKind.FAILOVER and not one.undoes]
 
     @property
     def undone(self) -> Intent | None:
-        """The pool's newest switch, if this one only takes it back within an hour and it was no failover."""
+        """Return the pool's newest switch, if it was not a failover and this one reverts it within an hour."""
         others = [
             one
             for one in self.recent
@@ -138,7 +138,7 @@ def keeps_active(switch: Intent) -> bool:
 
 
 def judge_beginning(it: Beginning) -> None:
-    """Raise ``Broken`` when a rule speaks against it."""
+    """Raise ``Broken`` if the switch violates a rule."""
     if keeps_active(it.intent):
         _sight(it)
         _target(it)
@@ -193,7 +193,7 @@ def _pace(it: Beginning) -> None:
 
 def _own_pace(it: Beginning) -> None:
     mine = it.limits
-    # A failover to a member that has started no job since has helped nobody: the next one need not wait for it.
+    # A failover to a member that has started no job since did not help, so the next one need not wait for it.
     idle = bool(mine) and {*mine[-1].target} >= {*it.intent.source} and mine[-1].outcome is Outcome.INCOMPLETE
     rolled_back = (
         bool(mine) and mine[-1].outcome is Outcome.ROLLED_BACK and not {*mine[-1].target} & {*it.intent.target}
@@ -239,8 +239,8 @@ def _same_everywhere(it: Beginning) -> None:
 
 
 def _evidence(it: Beginning) -> None:
-    """Faults of the source, without a gap, for as long as the policy confirms."""
-    for cluster in it.intent.source[:1]:  # the others are left for the shared gate
+    """Check that the source had faults, without a gap, for the policy's ``confirm_after``."""
+    for cluster in it.intent.source[:1]:  # the other sources fail over because they share the gate
         reached = it.now - it.policy.confirm_after
         for trouble in it.troubles:
             if trouble.kind in FAILURES and trouble.cluster == cluster and trouble.since <= reached:
@@ -250,7 +250,7 @@ def _evidence(it: Beginning) -> None:
 
 
 def _over(it: Beginning, trouble: Trouble) -> float:
-    """Until when a cluster suffers from a fault, or from what it has done."""
+    """Return until when a fault or its effects affect a cluster."""
     if trouble.until is None:
         return it.now
     lingers = trouble.until + LINGER
@@ -290,5 +290,5 @@ def _way_back(it: Beginning) -> None:
 
 
 def _of(troubles: Iterable[Trouble], cluster: str) -> Iterable[Trouble]:
-    """The faults of a cluster where no job goes, as far as anybody can see them."""
+    """Return a cluster's faults that are visible even when it gets no jobs."""
     return (one for one in troubles if one.kind in (FAILURES | BLINDING) - IN_JOBS and one.cluster == cluster)

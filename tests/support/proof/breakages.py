@@ -36,12 +36,12 @@ _pools, _adopt = SqliteStore.pools, Cycle._adopt
 
 
 def put(target: str, value: object) -> Patch:
-    """Another value in the place of one."""
+    """Return a patch that replaces a value."""
     return lambda patch: patch.setattr(target, value)
 
 
 def decides(name: str, value: object) -> Patch:
-    """Another value in the module that decides."""
+    """Return a patch that replaces a value in the ``decide`` module."""
     return lambda patch: patch.setattr(DECIDE, name, value)
 
 
@@ -69,7 +69,7 @@ def without(*removed: object) -> Patch:
 
 
 def nothing(*_args: object, **_more: object) -> None:
-    """In the place of a check that raises."""
+    """Replace a check that would raise."""
 
 
 async def no_epochs(writes: Guard, _of: object) -> None:
@@ -128,16 +128,16 @@ def fence_first(_order: Order) -> Course:
 
 
 async def looks_at_nothing(*_: object) -> None:
-    """What has to stay open is not looked at before another gate is shut."""
+    """Skip checking the gates that must stay open before another gate is closed."""
 
 
 async def sees_another(*_: object) -> bool:
-    """Another gate is taken to be open, as it was read last."""
+    """Assume that another gate is still open, as in its last reading."""
     return True
 
 
 async def checked_once(gate: Any, ref: Any, wanted: Any, access: Any, admit: Any, what: str, *turn: Any) -> Any:
-    """The last check before each request is made before the first reading instead."""
+    """Run the check before the first reading, instead of before each request."""
     await admit()
 
     async def passed() -> None:
@@ -147,7 +147,7 @@ async def checked_once(gate: Any, ref: Any, wanted: Any, access: Any, admit: Any
 
 
 async def read_once(gate: Any, ref: Any, wanted: Any, _access: Any, admit: Any, *_: Any) -> Any:
-    """The list that was read first is written, whatever became of it since."""
+    """Write the list from the first reading, ignoring later changes."""
     image = await gate.read(ref)
     for call in wanted(image):
         await admit()
@@ -156,22 +156,22 @@ async def read_once(gate: Any, ref: Any, wanted: Any, _access: Any, admit: Any, 
 
 
 def unknown_is_bad(track: Any, now: float, limits: Any) -> Any:
-    """A walk without a reading counts as one that says failed."""
+    """Count an assessment without a reading as failed."""
     return HYSTERESIS.step(track, Health.FAILED, now, now, limits)
 
 
 def unbroken(track: Any, seen: Any, observed_at: float, now: float, limits: Any) -> Any:
-    """A pause does not begin a new run."""
+    """Continue a run of readings across a gap."""
     return _count(track, seen, observed_at, now, replace(limits, max_gap=float("inf")))
 
 
 def padded(memory: Any, blind_until: float) -> Any:
-    """What was counted is kept across a period without polls."""
+    """Keep the counts across a period without polls."""
     return replace(memory, blind_until=blind_until)
 
 
 def remembers(patch: pytest.MonkeyPatch) -> None:
-    """A new process goes on with the counts of the one before."""
+    """Make a new process continue with the counts of the previous one."""
     kept: dict[str, Any] = {}
     begin, run = Cycle.__init__, Cycle.run
 
@@ -217,8 +217,8 @@ TWO_AT_ONCE = together(
     put("monitor.decide.manual.refuse_running", nothing),
     put("monitor.act.executor.Executor.cut_short", ends_none),
 )
-"""Every guard of one switch at a time: block, the pool's own record and its phase, the store's rule, the refusal; and
-that one which only waits for its proof is ended before the next."""
+"""Disables every guard against concurrent switches: the block, the pool's record and phase, the store's rule, the
+refusal, and ending a switch that only awaits verification before the next one starts."""
 
 
 def _always_back(pool: Any, state: Any) -> Any:
@@ -230,7 +230,7 @@ GOES_BACK = put("monitor.decide.returns.failback_target", _always_back)
 
 
 async def _adopts_anew(self: Cycle, assessment: Any) -> None:
-    """What is open is taken as what is desired with every start."""
+    """Adopt the open gates as the desired state at every start."""
     known = self._situation
     if not getattr(self, "_adopted", False):
         for name, state in known.pools.items():
@@ -244,7 +244,7 @@ ADOPTS_ANEW = put("monitor.daemon.cycle.Cycle._adopt", _adopts_anew)
 
 
 def in_any_order(patch: pytest.MonkeyPatch) -> None:
-    """Pools are walked as the configuration happens to list them."""
+    """Process pools in the order of the configuration, unsorted."""
 
     def as_it_is(found: Any, **more: Any) -> Any:
         return sorted(found, **more) if more else list(found)
@@ -259,7 +259,7 @@ def any_mode(_case: object, found: Any) -> DecisionKind:
 BLIND_TO_OTHERS = together(
     decides("effect_of", lambda *_: Effect()), put("monitor.act.reconciler.losses", lambda *_: {})
 )
-"""A switch that looks at the pool that fails alone."""
+"""Makes a switch consider only the failing pool."""
 
 
 ANY_STANDBY = together(

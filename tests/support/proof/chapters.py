@@ -1,7 +1,7 @@
-"""The kinds of stories: processes, mishaps, automatic switches, people, and what is held back.
+"""The kinds of stories: process faults, other faults, automatic switches, operators' requests, and blocked switches.
 
-A chapter is a rule that has patience: it brings about a situation, lets time pass until what it is about has happened,
-and goes on from there, whatever a random hand has put in its way.
+A chapter is a rule that can wait: it sets up a situation, lets time pass until the expected event has happened,
+and continues from there, whatever the random steps have done before.
 """
 
 from collections.abc import Mapping, Sequence
@@ -31,7 +31,7 @@ LOAD: Mapping[str, Mapping[str, Any]] = {"nodes_full": {"runners": 1}}
 
 
 class Processes(Story):
-    """Processes die, freeze, begin, and sleep through hours."""
+    """Processes are killed, frozen, started, and suspended for hours."""
 
     @rule(name=PROCESS)
     def is_killed(self, name: str) -> None:
@@ -78,7 +78,7 @@ AT_GITHUB: dict[str, dict[str, Any]] = {
 
 
 class Mishaps(Story):
-    """Faults of clusters, of GitHub and of requests; other people's hands."""
+    """Faults of clusters, GitHub and requests, and manual changes."""
 
     @rule(kind=st.sampled_from(sorted(FAILURES | {"api_unreachable"})), cluster=CLUSTER)
     def fails(self, kind: str, cluster: str) -> None:
@@ -110,7 +110,7 @@ class Mishaps(Story):
 
 
 class Failovers(Story):
-    """The story that everything is for: what serves falls sick, and is left."""
+    """The main story: the active member becomes unhealthy, and the pool fails over."""
 
     @rule(kind=st.sampled_from(sorted(FAILURES)), fates=FATES, doom=DOOM)
     def what_serves_is_left(self, kind: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
@@ -122,17 +122,17 @@ class Failovers(Story):
 
     @rule(late=LATE)
     def the_target_is_refused(self, late: float) -> None:
-        """GitHub says no to the first request: the switch turns round."""
+        """GitHub refuses the first request, so the switch rolls back."""
         self.do(self.leave("region_dark", [(Fate.REFUSED, late)], Phase.ROLLING_BACK))
 
     @rule(late=LATE)
     def the_source_is_refused(self, late: float) -> None:
-        """GitHub says no to the second request: a person is asked, until it goes through."""
+        """GitHub refuses the second request, so the switch needs an operator until the request succeeds."""
         self.do(self.leave("region_dark", [(Fate.DELIVERED, late), (Fate.REFUSED, late)], Phase.NEEDS_HUMAN))
 
     @rule(seconds=st.sampled_from([10.0, 40.0]))
     def a_fault_is_over_soon(self, seconds: float) -> None:
-        """L5: a fault shorter than the confirmation moves nothing."""
+        """L5: a fault shorter than the confirmation time causes no switch."""
 
         async def scenario() -> None:
             if not await self.calm():
@@ -159,7 +159,7 @@ class Failovers(Story):
         fleet = system.judge.fleet
         bound = sum(term.worst for term in terms(fleet.pools[POOL], fleet.timing, fleet.thresholds))
         begun = await system.run_until(lambda: self.begins_another(known), bound)
-        # A new leader observes first, and so does a process that had begun just before; and people may hold it.
+        # A new leader or a newly started process observes first, and an operator may have blocked the switch.
         led = leader is not None and leader is system.leader
         undisturbed = led and free and not fates and doom is None
         if not begun and target in system.judge.open_clusters() and self.no_job_waits_unnoticed(source):
@@ -182,13 +182,13 @@ class Failovers(Story):
         return cluster not in self.it.judge.waited() or any(one.severity is Severity.PAGE for one in findings)
 
     async def acts_by_itself(self) -> bool:
-        """Whether the policy and people let it: a story may have reloaded another mode, or paused the pool."""
+        """Return whether automatic switches are allowed: a story may have reloaded another mode, or paused the pool."""
         mode, now = self.it.judge.fleet.pools[POOL].policy.mode, self.it.clock.now()
         return mode is Mode.AUTO and all(pause.until <= now for pause in await self.it.store.pauses())
 
 
 class Left(Failovers):
-    """What serves is left, and this happens on the way."""
+    """A failover with the given request faults, and a crash in the given phase."""
 
     def __init__(self, policy: Mapping[str, object], fates: Sequence[Fate], doom: Phase | None) -> None:
         super().__init__(policy)
@@ -201,7 +201,7 @@ class Left(Failovers):
 
 
 class PutBack(Story):
-    """What serves is left, and a user shuts the target again before the source is shut."""
+    """A failover during which a user closes the target again before the source is closed."""
 
     @initialize()
     def begins(self) -> None:
@@ -254,7 +254,7 @@ class Overflowing(Failovers):
 
 
 class People(Story):
-    """People with every verb, and what happens to their switches on the way."""
+    """Operators' requests with every verb, and faults during their switches."""
 
     @rule(verb=st.sampled_from([Verb.SWITCHOVER, Verb.FAILOVER, Verb.DRILL]), fates=FATES, doom=DOOM)
     def a_person_moves_it(self, verb: Verb, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
@@ -266,7 +266,7 @@ class People(Story):
 
     @rule(doom=st.sampled_from([None, Phase.ROLLING_BACK]), seconds=st.sampled_from([5.0, 20.0, 60.0]))
     def and_changes_their_mind(self, doom: Phase | None, seconds: float) -> None:
-        """Taken back while it runs."""
+        """Undo a switchover while it is running."""
 
         async def scenario() -> None:
             if not await self.calm():
@@ -283,7 +283,7 @@ class People(Story):
 
     @rule(fates=FATES, doom=DOOM)
     def drains_what_serves_beside_another(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
-        """The spare one is opened by hand first, so that a drain has a gate to shut."""
+        """Drain the standby, and resume it."""
 
         async def scenario() -> None:
             if not await self.calm():
@@ -297,7 +297,7 @@ class People(Story):
 
     @rule(doom=DOOM)
     def drains_the_last_gate(self, doom: Phase | None) -> None:
-        """Said with force, so that S4 does not hold; then all is as it was."""
+        """Drain with force, so that S4 does not apply, and then restore the previous state."""
 
         self.do(self.drained(doom))
 
@@ -353,7 +353,7 @@ class People(Story):
         self.it.judge.forced = bool(await self.it.store.running())
 
     async def moved(self, verb: Verb, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> Intent | None:
-        """The switch that a person asked for, once it has ended; None when it did not come to that."""
+        """Request a switch, and return it once it has ended; None if it did not get that far."""
         if not await self.calm():
             return None
         known = len(await self.it.switches())
@@ -364,7 +364,7 @@ class People(Story):
         return mine[0] if mine and mine[0].outcome in {Outcome.DONE, Outcome.INCOMPLETE} else None
 
     async def answered(self, verb: Verb, target: str, **arguments: str) -> None:
-        """Asked for, and waited for until there is an answer for good."""
+        """Submit a request, and wait for its final answer."""
         name = await self.it.ask(verb, target, dry_run=False, **arguments)
 
         async def scenario() -> bool:
@@ -379,7 +379,7 @@ class People(Story):
 
 
 class Asked(People):
-    """A person asks for this, with nothing in the way."""
+    """An operator sends one kind of request, without any faults."""
 
     def __init__(self, verb: Verb) -> None:
         super().__init__()
@@ -402,7 +402,7 @@ class Asked(People):
 
 
 class Held(Processes):
-    """A switch is wanted and one block holds it back, whatever becomes of the processes; it is told so."""
+    """One block prevents a wanted switch, whatever happens to the processes, and the daemon reports the block."""
 
     def __init__(self, code: BlockCode) -> None:
         super().__init__(HOLDS[code].policy, **HOLDS[code].system)
@@ -429,7 +429,7 @@ class Held(Processes):
 
 
 class Returning(Story):
-    """The policy goes back by itself, once what was left has been well for long enough."""
+    """The daemon fails back automatically once the failed member has been healthy for long enough."""
 
     @initialize()
     def begins(self) -> None:

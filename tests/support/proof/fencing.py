@@ -26,8 +26,8 @@ class Rules:
     """A way to behave.
 
     Attributes:
-        lease_guard: send only if the lease, as we believe, outlives the request; without it a leader that was won over
-            goes on until it hears of it.
+        lease_guard: send only if the lease, as last read, outlives the request. Without this, a deposed leader
+            continues until it notices.
         quiet: ticks without a write after leadership is won.
         pause_before_send: a process may be stopped for any time between its last check and the socket.
     """
@@ -62,7 +62,7 @@ class World:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """How a walk ended: how many states it saw, and the shortest story of a violation, empty when there is none."""
+    """The result of a search: the number of states, and the shortest path to a violation, empty if there is none."""
 
     states: int
     story: tuple[str, ...]

@@ -12,10 +12,10 @@ CHANGES = frozenset({"PUT", "PATCH", "POST", "DELETE"})
 
 
 class GateView(Protocol):
-    """Tells which clusters a pool's jobs may reach, and whose gate a request writes."""
+    """Determines which clusters a pool's jobs can reach, and which gate a request writes."""
 
     def open(self) -> set[str]:
-        """The clusters whose gate lets the whole pool in."""
+        """Return the clusters whose gate is open for the whole pool."""
 
     def written(self, method: str, path: str) -> tuple[str, ...]:
         """The clusters whose gate a request changes; () when it changes none."""
@@ -23,7 +23,7 @@ class GateView(Protocol):
 
 @dataclass
 class GroupView:
-    """Runner groups: open is that every repository of the organisation, the canary aside, may use the group."""
+    """Runner groups. A gate is open if every repository of the organisation, canary aside, may use the group."""
 
     world: World
     groups: Mapping[str, str]
@@ -57,7 +57,7 @@ class GroupView:
 
 @dataclass
 class ParkingView:
-    """Scale sets that are moved aside: open is that the scale set lies in a group which lets a user in."""
+    """Parked scale sets. A gate is open if the scale set is in a group that admits a user's repository."""
 
     world: World
     clusters: tuple[str, ...]
@@ -82,7 +82,7 @@ class ParkingView:
 
 @dataclass
 class VariableView:
-    """A variable that workflows name: open is the one cluster whose scale set it names. A write touches all of them."""
+    """A ``runs-on`` variable. Only the cluster whose scale set it names is open. A write affects all clusters."""
 
     world: World
     scale_sets: Mapping[str, str]

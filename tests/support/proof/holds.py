@@ -1,4 +1,4 @@
-"""What holds a wanted switch back, and how a test brings it about: one way for each block."""
+"""The blocks that prevent a wanted switch, and one way for a test to trigger each."""
 
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
@@ -18,10 +18,10 @@ Way = Callable[[JudgedSystem], Awaitable[None]]
 
 @dataclass(frozen=True)
 class Hold:
-    """How a block comes about in a healthy system whose switches would begin.
+    """How to trigger a block in a healthy system that would otherwise switch.
 
     Attributes:
-        bring: brings it about; the fault that asks for a switch is part of it.
+        bring: triggers the block, and starts the fault that calls for a switch.
         policy: of the pool.
         system: further arguments of the system.
     """
@@ -66,7 +66,7 @@ async def _blind(system: JudgedSystem) -> None:
 
 
 async def _led_anew(system: JudgedSystem) -> None:
-    """The leader crashes as the fault begins; the next one has watched all the while, and looks first."""
+    """Crash the leader as the fault begins. The next one has been monitoring all along, but has a quiet start."""
     system.start("b")
     await system.run(30)
     system.fault("region_dark", HOME)
@@ -85,7 +85,7 @@ async def _the_same(system: JudgedSystem) -> None:
 
 
 async def _running(system: JudgedSystem) -> None:
-    """The target of a person's switch fails while its proof is waited for."""
+    """Make the target of an operator's switch fail during verification."""
     await system.ask(Verb.SWITCHOVER, to=AWAY, reason="a test")
 
     async def waits() -> bool:
@@ -112,7 +112,7 @@ async def _denied(system: JudgedSystem) -> None:
 
 
 async def _one_after_the_other(system: JudgedSystem) -> None:
-    """One region is left, is well again and taken back; then the other one fails."""
+    """Fail over from one region, repair and resume it, and then make the other one fail."""
     system.fault("region_dark", HOME)
 
     async def left() -> bool:
@@ -184,4 +184,4 @@ ELSEWHERE = {
     BlockCode.LESS_CAPACITY: "tests/unit/decide/test_overflow.py",
     BlockCode.TARGET_UNTESTED: "tests/unit/decide/test_blocks.py",
 }
-"""What needs other jobs than the system has, and where it is tested."""
+"""Blocks that need other jobs than this system has, and where they are tested."""

@@ -1,7 +1,7 @@
-"""The outside judge: holds what landed at GitHub and what was stored against the rules of a safe switch.
+"""The outside judge: checks GitHub's applied requests and the stored records against the rules of a safe switch.
 
-It stands where the world does. It reads GitHub's own gates, the store's own records and the list of faults that the
-test made, and asks nothing of the daemon: what a daemon believes proves nothing. Each rule has its name from
+It is independent of the daemon. It reads GitHub's gates, the store's records and the list of injected faults,
+and never queries the daemon, whose own view proves nothing. Each rule has its name from
 ``rules.py``; a rule that is broken raises ``Broken`` with that name.
 """
 
@@ -21,14 +21,14 @@ from monitor.sim.build import CANARY
 from monitor.sim.world import World
 
 LATE = 900.0
-"""Seconds after a switch in which a gate that a late request has shut may be opened again."""
+"""Seconds after a switch in which a gate that a late request has closed may be opened again."""
 
 EVIDENCE = frozenset(
     {BlockCode.NOT_CONFIRMED, BlockCode.ONE_PATH_ONLY, BlockCode.NO_USER_IMPACT, BlockCode.COOL_DOWN,
      BlockCode.BUDGET_SPENT, BlockCode.QUIET_START, BlockCode.OBSERVER_BLIND, BlockCode.GITHUB_UNWELL,
      BlockCode.CORRELATED, BlockCode.OTHER_REGION, BlockCode.MANY_AT_ONCE, BlockCode.PAUSED, BlockCode.DENIED}
 )  # fmt: skip
-"""What holds the automation back and never a person."""
+"""Blocks that apply to the automation, but never to an operator."""
 
 
 def _modes(switch: Intent) -> tuple[Mode, ...]:
@@ -39,7 +39,7 @@ def _modes(switch: Intent) -> tuple[Mode, ...]:
 
 @dataclass
 class Sender:
-    """One process, as an outsider knows it: since when it lives, and since when it has led without a break."""
+    """One process, seen from outside: when it started, and since when it has led without a break."""
 
     name: str
     since: float
@@ -48,7 +48,7 @@ class Sender:
 
 @dataclass
 class Ledger:
-    """Who leads by the shared record, which nobody's belief changes."""
+    """The leader according to the shared record, regardless of what any process assumes."""
 
     holder: str = ""
     until: float = float("-inf")
@@ -67,18 +67,18 @@ class Sent:
 
 @dataclass
 class Judge:
-    """Sees everything, changes nothing.
+    """Checks every request and stored record, and changes nothing.
 
     Attributes:
         pool: the pool whose gates are looked at.
         troubles: every fault of the test, oldest first.
         jumps: when a wall clock jumped.
         switched_off: since when the kill switch is on; None when it is off.
-        forced: a person has said that a pool may be left without an open gate.
-        by_hand: a person has put the gates back after a switch was cut short, which may end it.
+        forced: an operator has allowed a pool to be left without an open gate.
+        by_hand: an operator has restored the gates after a switch was interrupted, which may end it.
         reached: scale sets by name that users' jobs reached before the newest request.
-        spoilt: a request landed later than any timeout allows; until the next quiet look S4 and S8 can't be asked for.
-        tally: how often each rule was asked in earnest, and what was seen.
+        spoilt: a request landed later than any timeout allows, so S4, S8 and S23 are no longer checked.
+        tally: how often each rule was really exercised, and what was seen.
     """
 
     world: World
@@ -108,11 +108,11 @@ class Judge:
         return frozenset(member.cluster for member in self.fleet.pools[self.pool].members)
 
     def open_clusters(self) -> set[str]:
-        """Where the pool's jobs can go: GitHub's truth."""
+        """Return the clusters that the pool's jobs can reach, according to GitHub."""
         return self.gate_view.open()
 
     def gate(self, cluster: str) -> GateRef:
-        """The gate before the pool in a cluster."""
+        """Return the pool's gate in a cluster."""
         return self.fleet.pools[self.pool].member(cluster).gate
 
     # What is sent.
@@ -152,7 +152,7 @@ class Judge:
         if not {self.gate(cluster) for cluster in clusters} & {image.gate for image in intent.before}:
             raise Broken("S3", f"{clusters} was written without a copy of its gate")
         if intent.automatic:
-            # Fence first: once the source is shut, no pause and no mode keeps the target shut as well.
+            # Fence first: once the source is closed, neither a pause nor a mode may keep the target closed too.
             owes = intent.phase is Phase.OPENING and not self.open_clusters()
             await self._may_act_by_itself(name, intent.pools, store, owes=owes, modes=_modes(intent))
 
@@ -179,7 +179,7 @@ class Judge:
                 raise Broken("S16", f"a write of its own while paused by {pause.owner}")
 
     def _widens_nothing(self, clusters: Iterable[str], body: object, intent: Intent) -> None:
-        """Adds only whom the switch carries, or who was there before; drops only whom it carries."""
+        """Check that a request adds only the switch's or earlier repositories, and removes only the switch's."""
         if (
             not isinstance(self.gate_view, GroupView)
             or not isinstance(body, dict)
@@ -219,7 +219,7 @@ class Judge:
         raise Broken("S3", f"{clusters} was written with no switch and no fence behind it")
 
     async def _unanswered(self, clusters: Iterable[str], state: PoolState, store: Store) -> Intent | None:
-        """The newest switch of a pool that one of its switches, or a fence, has left with a request nobody answered."""
+        """Return the pool's newest switch if a switch or fence recently left a request to these gates unanswered."""
         mine = [one for one in await store.intents(since=0.0) if state.pool in one.pools and not one.running]
         gates = {gate for one in mine if self.now < (one.finished_at or 0.0) + LATE for gate in one.unanswered}
         gates |= {one.gate for one in state.unanswered if self.now < one.at + LATE}
@@ -252,7 +252,7 @@ class Judge:
         return run.intersection(served)
 
     def _cuts_off_no_pool(self, sent: Sent) -> None:
-        """Whoever ran jobs has an open gate left, unless an operator was told the name."""
+        """Check that every scale set that ran jobs keeps an open gate, unless a warning to an operator named it."""
         warnings = " ".join(sent.intent.overrides) if sent.intent is not None and not sent.intent.automatic else ""
         own = {member.scale_set for member in self.fleet.pools[self.pool].members}
         for name in self.reached - self._reached() - own:
@@ -281,7 +281,7 @@ class Judge:
                 self._may_lift(fence, new.pool, cause)
 
     def _may_lift(self, fence: Fence, pool: str, cause: Intent | None) -> None:
-        """A fence ends with a person's word, or by the policy's, or with the rollback of the switch that set it.
+        """Check that a fence is lifted only by an operator, the policy, or the rollback of the switch that set it.
 
         The daemon's own fence also ends when another failover makes the member the active one.
         """
@@ -313,7 +313,7 @@ class Judge:
         )  # fmt: skip
 
     def waited(self) -> dict[str, float]:
-        """Since when jobs are bound to a cluster and none has started there; see ``Beginning.waited``."""
+        """Return since when each cluster has had assigned jobs and started none; see ``Beginning.waited``."""
         found: dict[str, float] = {}
         jobs = self.world.github.jobs.all()
         for member in self.fleet.pools[self.pool].members:
@@ -331,7 +331,7 @@ class Judge:
             raise Broken("S17", f"{intent.id} of {intent.by} was abandoned: {intent.note}")
 
     def answered(self, request: Request) -> None:
-        """Judge what a person is told."""
+        """Judge the answer to an operator's request."""
         if request.state is not RequestState.REFUSED:
             return
         self.tally[f"refused to a person: {request.code}"] += 1
@@ -339,7 +339,7 @@ class Judge:
             raise Broken("S17", f"{request.verb} of a person was refused with {request.code}")
 
     async def look(self, store: Store) -> None:
-        """Judge what can be judged between any two cycles."""
+        """Check the invariants that must hold between cycles."""
         pools, running = await store.pools(), await store.running()
         for pool in pools:
             mine = [one for one in running if pool in one.pools]

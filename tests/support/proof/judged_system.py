@@ -1,8 +1,8 @@
 """A world with one or two whole daemons, and a judge that checks every request and every stored record.
 
 Both daemons are the real thing, over the simulated GitHub and the simulated clusters, in simulated time. They share one
-real store and one lease (``memory.py``). Between a daemon and GitHub stands a proxy that can lose a request, carry it
-out late, or be the last thing that the process does.
+real store and one lease (``memory.py``). A proxy between each daemon and GitHub can lose a request, deliver it
+late, or kill the process at that request.
 """
 
 import json
@@ -49,7 +49,7 @@ QUICK = {
 
 
 class Fate(StrEnum):
-    """What becomes of a request that changes something."""
+    """What happens to a write request."""
 
     DELIVERED = "delivered"
     LOST = "lost"
@@ -62,7 +62,7 @@ class Fate(StrEnum):
 
 @dataclass
 class UnderWay:
-    """A request that its sender has given up and that GitHub has not carried out yet."""
+    """A request that has timed out for its sender, and that GitHub has not applied yet."""
 
     due: float
     scope: dict[str, Any]
@@ -71,7 +71,7 @@ class UnderWay:
 
 
 class Way:
-    """One process's way to GitHub."""
+    """One process's connection to GitHub."""
 
     def __init__(self, app: AsgiApp, system: "JudgedSystem", name: str) -> None:
         self._app, self._system, self._name = app, system, name
@@ -107,7 +107,7 @@ class Way:
 
 @dataclass
 class Process:
-    """One replica: a daemon, its lease, and whether it runs. While it is stopped (``until``) nothing of it moves."""
+    """One replica: a daemon, its lease, and whether it runs. It does nothing until ``stopped_until``."""
 
     name: str
     daemon: Daemon
@@ -127,7 +127,7 @@ class JudgedSystem:
         fates: of the next requests that change something, with seconds for those that are late.
         region_gap: between two automatic failovers that leave different regions.
         max_at_once: so many automatic switches may change gates at a time.
-        remembers: where the state of all processes lies.
+        remembers: creates the store that all processes share.
     """
 
     folder: Path
@@ -173,7 +173,7 @@ class JudgedSystem:
     # Processes.
 
     def start(self, name: str = "a") -> None:
-        """A process of this name begins, on what the store holds."""
+        """Start a process with this name on the current store."""
         store, lease = self.memory.process(name)
         way = Way(self._app, self, name)
         daemon = self.rig.make_daemon(store, lease, self.rig.seams(way))
@@ -181,7 +181,7 @@ class JudgedSystem:
         self.judge.senders[name] = Sender(name, self.clock.now())
 
     async def kill(self, name: str) -> None:
-        """It is gone without a word."""
+        """Kill a process."""
         if self.processes.pop(name, None) is not None:
             running = await self.store.running()
             self.judge.tally[f"killed in {running[0].phase}" if running else "killed at rest"] += 1
@@ -196,7 +196,7 @@ class JudgedSystem:
             self.start(name)
 
     async def run(self, seconds: float) -> None:
-        """Let the world and every process go on; what is killed meanwhile is gone."""
+        """Run the world and every process; remove those that are killed meanwhile."""
         end, timing = self.clock.now() + seconds, self.settings.fleet.timing
         while self.clock.now() < end:
             polling = self.clock.now() >= self._next_poll
@@ -210,7 +210,7 @@ class JudgedSystem:
             await self.judge.look(self.store)
 
     async def run_until(self, so: Callable[[], Awaitable[object]], patience: float) -> bool:
-        """Let everything go on until it is so; whether it became so before patience was over."""
+        """Run until the condition holds; return whether it did within ``patience`` seconds."""
         end, step = self.clock.now() + patience, self.settings.fleet.timing.cycle
         while not await so():
             if self.clock.now() >= end:
@@ -236,7 +236,7 @@ class JudgedSystem:
         sender.led_since = (sender.led_since or self.clock.now()) if leads else None
 
     async def land(self) -> None:
-        """What is due arrives at GitHub."""
+        """Deliver the requests that are due to GitHub."""
         self.world.step()
         due = [one for one in self.under_way if one.due <= self.clock.now()]
         self.under_way = [one for one in self.under_way if one.due > self.clock.now()]
@@ -250,7 +250,7 @@ class JudgedSystem:
         self.processes[name].stopped_until = self.clock.now() + seconds
 
     def jump(self, seconds: float) -> None:
-        """The wall clock jumps; only one that is worth it counts for the judge."""
+        """Make the wall clock jump, and record the jump for the judge."""
         self.clock.leap(seconds)
         self.judge.jumps.append(self.clock.now())
 
@@ -266,13 +266,13 @@ class JudgedSystem:
         self.judge.troubles.append(Trouble(kind, cluster, self.clock.now()))
 
     def heal(self) -> None:
-        """Everything that was made to fail is well again."""
+        """Clear all faults."""
         self.world.faults.clear_all()
         for trouble in self.judge.troubles:
             trouble.until = self.clock.now() if trouble.until is None else trouble.until
 
     def edit(self, cluster: str, *, repository: int = 0) -> None:
-        """An administrator lets a repository of their own into a group, a new one if none is named."""
+        """Add a repository to a group, as an administrator would; a new one if none is named."""
         github, group = self.world.github, self.groups.group(cluster)
         repository = repository or github.add_repository(f"theirs-{len(github.repositories)}").id
         github.groups.put(replace(group, repositories=group.repositories | {repository}))
@@ -285,7 +285,7 @@ class JudgedSystem:
         self.world.github.groups.put(replace(self.groups.group(cluster), repositories=self.home[cluster]))
 
     def let_in(self, cluster: str) -> None:
-        """A user opens a gate by hand: lets everybody in whom the group that served at first let in."""
+        """Open a gate by hand, for all repositories of the group that was active at first."""
         if isinstance(self.rig, GateRig):
             self.rig.let_in(cluster)
             return
@@ -299,8 +299,8 @@ class JudgedSystem:
         self.world.github.groups.put(replace(group, repositories=frozenset({canary.id})))
 
     async def shut_on_the_way(self, cluster: str, patience: float) -> bool:
-        """The leader crashes between opening a target and shutting its source, a user shuts the target again, and the
-        next process starts; whether it came to that in time.
+        """Crash the leader between opening a target and closing its source, close the target by hand, and start the
+        next process. Return whether the switch reached that point in time.
         """
         self.store.doomed = Phase.SHUTTING
 
@@ -315,7 +315,7 @@ class JudgedSystem:
         return True
 
     def off(self, reason: str = "") -> None:
-        """Turn the kill switch: on with a reason, off without."""
+        """Set the kill switch: on with a reason, off without."""
         file = self.folder / STOP
         if reason:
             file.write_text(reason)
@@ -331,7 +331,7 @@ class JudgedSystem:
         return request.id
 
     async def answered(self, name: str) -> Request:
-        """The request as it stands."""
+        """Return the request in its current state."""
         found = await self.store.request(name)
         assert found is not None
         return found
@@ -339,7 +339,7 @@ class JudgedSystem:
     async def open_requests(self) -> bool:
         return any(one.state is not RequestState.DONE for one in await self.store.open_requests())
 
-    # What is told.
+    # Results.
 
     @property
     def tally(self) -> Counter[str]:
@@ -348,7 +348,7 @@ class JudgedSystem:
 
     @property
     def leader(self) -> Process | None:
-        """Who leads by the shared record, if it lives."""
+        """Return the leader according to the shared record, if it is running."""
         return self.processes.get(self.ledger.holder) if self.ledger.until > self.clock.now() else None
 
     @property

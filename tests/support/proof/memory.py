@@ -1,7 +1,7 @@
-"""What the processes of one system share: a store that shows each change to the judge, and who leads.
+"""What the processes of one system share: a store that shows each change to the judge, and the lease.
 
-It lies in one file, or in the ConfigMaps and the Lease of a simulated management cluster, to which each process has a
-way of its own.
+Both are in one file, or in the ConfigMaps and the Lease of a simulated management cluster, to which each process has
+its own connection.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -33,9 +33,9 @@ class Witnessed(_Base):
     """The real store; each change is shown to the judge with what was there before.
 
     Attributes:
-        outside: the store as an outsider has it, which alone knows the judge and what is to go wrong; itself for one.
+        outside: the judge's view of the store, which alone has the judge and the planned faults; itself for one file.
         full: its disk has no room left.
-        doomed: whoever brings a switch to this phase dies right after it was written down.
+        doomed: the process that brings a switch to this phase is killed right after storing it.
     """
 
     judge: Judge
@@ -109,11 +109,11 @@ class WitnessedConfigMaps(Witnessed, KubernetesStore):
 
 
 class Memory(Protocol):
-    """What is shared.
+    """The state that all processes share.
 
     Attributes:
-        store: as an outsider has it.
-        ledger: who leads, as an outsider has it.
+        store: the store, seen from outside.
+        ledger: the leader, seen from outside.
     """
 
     store: Witnessed
@@ -123,10 +123,10 @@ class Memory(Protocol):
         """The store and the lease of a process that begins."""
 
     def cut(self, name: str, *, off: bool) -> None:
-        """A process reaches the store no more, or does again; nothing where it lies in one file."""
+        """Cut a process off from the store, or reconnect it. Does nothing for a single file."""
 
     def slow_down(self, name: str, seconds: float) -> None:
-        """Each request of a process to the store takes so long from now on; nothing where it lies in one file."""
+        """Delay each of a process's store requests by this long. Does nothing for a single file."""
 
 
 class OneFile:
@@ -150,7 +150,7 @@ class OneFile:
 
 
 class SharedLease:
-    """Implements ``ports.Lease`` on a record that all replicas share; each believes what it last read."""
+    """Implements ``ports.Lease`` on a record that all replicas share; each relies on what it last read."""
 
     def __init__(self, ledger: Ledger, name: str, clock: SimClock, seconds: float) -> None:
         self._ledger, self._name, self._clock, self._seconds = ledger, name, clock, seconds
@@ -186,7 +186,7 @@ class ConfigMaps:
         self.store.outside = self.store
 
     def process(self, name: str) -> tuple[Store, Lease]:
-        """See ``Memory``. A process that restarts is another one to the Lease."""
+        """See ``Memory``. A restarted process has a new identity in the Lease."""
         proxy = self._proxies[name] = ManagementProxy(self._api)
         life = f"{name}-{len(self._lives)}"
         self._lives[life] = name
@@ -220,11 +220,11 @@ class ConfigMaps:
 
 
 REUSE = 1.0
-"""Seconds for which a process uses a reading again, as ``store.opening`` has it."""
+"""Seconds for which a process reuses a reading, as in ``store.opening``."""
 
 
 class WatchedApi(ManagementApi):
-    """Tells of each Lease that is written."""
+    """Reports each write of a Lease."""
 
     def __init__(self, on_change: Callable[[Mapping[str, Any]], None]) -> None:
         super().__init__(MANAGEMENT.namespace)

@@ -62,7 +62,7 @@ class Story(RuleBasedStateMachine):
     @precondition(lambda self: self.system is not None and self.system.leader is not None)
     @invariant()
     def the_answer_is_the_same_in_any_order(self) -> None:
-        """S20, and L7: what holds a wanted switch back is told."""
+        """Check S20, and L7: whatever blocks a wanted switch is reported."""
         leader = self.it.leader
         if leader is None or leader.status is None:
             return
@@ -72,7 +72,7 @@ class Story(RuleBasedStateMachine):
             explained = decision.blocks or decision.kind in {DecisionKind.SWITCH, DecisionKind.PROPOSE}
             assert explained or not decision.wanted, f"L7: {decision.sentence} is held back and nobody says why"
 
-    # What chapters stand on.
+    # Helpers for the chapters.
 
     async def a_process_runs(self) -> None:
         """A process that died is started again, as every supervisor does; one that was frozen thaws."""
@@ -82,7 +82,7 @@ class Story(RuleBasedStateMachine):
             process.stopped_until = min(process.stopped_until, self.it.clock.now())
 
     async def calm(self) -> bool:
-        """All is healed, nothing is fenced, nothing runs, and one cluster serves while the other one is ready."""
+        """Clear all faults and fences, and wait until no switch runs, one cluster is active and the other is ready."""
         system = self.it
         system.heal()
         system.off()
@@ -100,7 +100,7 @@ class Story(RuleBasedStateMachine):
         return await system.run_until(quiet, TIMEOUT) and len(system.judge.open_clusters()) == 1
 
     async def rested(self) -> bool:
-        """A process leads, sees well, wants nothing, and would have a target; the cool-down is over."""
+        """Return whether a leader has healthy sources and a ready target, wants no switch, and is past cool-down."""
         system, leader = self.it, self.it.leader
         status = leader.status if leader is not None else None
         if status is None or status.at < system.clock.now() - 60.0 or POOL not in status.pools:
@@ -123,7 +123,7 @@ class Story(RuleBasedStateMachine):
         return len(await self.it.switches()) > known
 
     async def is_over(self) -> bool:
-        """Whether nothing runs, or what runs waits for a person."""
+        """Return whether no switch is running, other than those that need an operator."""
         await self.a_process_runs()
         return all(one.phase is Phase.NEEDS_HUMAN for one in await self.it.store.running())
 
@@ -180,11 +180,11 @@ class Story(RuleBasedStateMachine):
 
 
 TALLIES: list[Mapping[str, int]] = []
-"""The tally of each story that came to its end; whoever tells stories empties it before."""
+"""The tally of each finished story. The caller clears it before running stories."""
 
 
 def answers(status: Status, *, forwards: bool) -> object:
-    """What is decided of a status, with everything that has no order in one order or the other."""
+    """Return the decisions for a status, with all unordered inputs sorted forwards or backwards."""
 
     def turned(found: Mapping[str, T]) -> dict[str, T]:
         return dict(sorted(found.items(), reverse=not forwards))

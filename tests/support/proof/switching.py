@@ -2,7 +2,7 @@
 
 A process keeps nothing that the store does not hold, so a crash between two calls is the same as going on: every action
 here may be a process's last. A request may be lost, and one that was sent may land at any time until the next is sent.
-Between any two requests a user else may shut the target once.
+Between any two requests, a user may close the target once.
 """
 
 from collections import deque
@@ -27,7 +27,7 @@ BEGIN_IN = (Phase.STABLE, Phase.SUSPECT, Phase.CONFIRMED, Phase.PROPOSED, Phase.
 class State:
     """``open`` are the open gates, ``late`` a request that is under way: its gate, and whether it opens it.
 
-    ``put_back`` says that a user else has shut the target.
+    ``put_back`` is true if a user has closed the target.
     """
 
     phase: Phase
@@ -40,9 +40,9 @@ class State:
 
 @dataclass
 class Walk:
-    """What was seen: the states, the edges by which phases changed, and those in which we have shut the last open gate.
+    """The search result: the states, the phase transitions, and the states in which we closed the last open gate.
 
-    ``stuck`` are those that come to no end unless a person takes them back or a newer epoch ends them.
+    ``stuck`` are the states that never end unless an operator undoes the switch or a newer epoch supersedes it.
     """
 
     states: set[State]
@@ -52,7 +52,7 @@ class Walk:
 
 
 def intent_of(course: Course, phase: Phase = Phase.STABLE, *, standby: bool = False) -> Intent:
-    """A switch of this course as the code plans it; ``standby`` where what it opens is a standby again afterwards."""
+    """Return a switch of this course as the code plans it. With ``standby``, its target stays a standby afterwards."""
     order = Order.FENCE_FIRST if course is Course.FENCE_FIRST else Order.MAKE_BEFORE_BREAK
     opens = () if course is Course.SHUT_ONLY else (TARGET,)
     shuts = () if course in {Course.OPEN_ONLY, Course.VISIT} else (SOURCE,)
@@ -66,11 +66,11 @@ def intent_of(course: Course, phase: Phase = Phase.STABLE, *, standby: bool = Fa
 
 
 def walk(course: Course, *, both_open: bool = False, standby: bool = False) -> Walk:
-    """Every state that one switch of this course can come to.
+    """Explore every state that one switch of this course can reach.
 
     Args:
         course: of the switch.
-        both_open: another member serves besides.
+        both_open: another member is open too.
         standby: see ``intent_of``.
     """
     found = Walk(set(), set(), set(), set())
@@ -149,13 +149,13 @@ def _forward(intent: Intent, state: State) -> Iterator[tuple[Event | None, State
 
 
 def _last_open(intent: Intent, step: Step, state: State) -> bool:
-    """Whether the step would shut the last open gate; it is refused then, but fence first."""
+    """Return whether the step would close the last open gate, which is refused except with fence first."""
     last = step.action is StepAction.SHUT and state.open == {step.gate}
     return last and intent.course is not Course.FENCE_FIRST
 
 
 def _undone(intent: Intent, state: State) -> tuple[Step, ...]:
-    """The steps whose gates a user has shut again, where they are meant to stay open."""
+    """Return the steps whose gates should stay open, but which a user has closed again."""
     if intent.course is Course.VISIT:
         return ()
     opened = (one for one in intent.steps if one.action is StepAction.OPEN and one.name in intent.finished)
@@ -163,7 +163,7 @@ def _undone(intent: Intent, state: State) -> tuple[Step, ...]:
 
 
 def _turned(intent: Intent, state: State) -> Iterator[tuple[Event, State]]:
-    """What turns a switch round, or ends it, from outside."""
+    """Yield the external events that roll a switch back or end it."""
     events = [Event.SUPERSEDED]
     if state.phase is Phase.ROLLING_BACK:
         events.append(Event.REFUSED)

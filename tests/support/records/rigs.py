@@ -1,4 +1,4 @@
-"""A daemon in the simulated world that polls seldom, with everything that it sends to Slack and PagerDuty."""
+"""A daemon in the simulated world that polls rarely, with everything that it sends to Slack and PagerDuty."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -25,7 +25,7 @@ class Receiver:
         return Answer()
 
     async def close(self) -> None:
-        """Nothing is open."""
+        """Do nothing; there is no connection to close."""
 
 
 class RecordingRig(Rig):

@@ -18,7 +18,7 @@ NAMESPACE: Final = "arc-monitor"
 
 @contextmanager
 def management(kubeconfig: Path, token: str) -> Iterator[ManagementApi]:
-    """Serve it until the block ends; ``kubeconfig`` is written, and leads there with ``token``."""
+    """Serve the cluster until the block ends, and write a ``kubeconfig`` that reaches it with ``token``."""
     api, turn = ManagementApi(NAMESPACE), Lock()
 
     class Handler(BaseHTTPRequestHandler):
@@ -48,7 +48,7 @@ def management(kubeconfig: Path, token: str) -> Iterator[ManagementApi]:
             self._answer()
 
         def log_message(self, *_: Any) -> None:
-            """Say nothing."""
+            """Suppress the request log."""
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     thread = Thread(target=server.serve_forever, daemon=True)
@@ -63,7 +63,7 @@ def management(kubeconfig: Path, token: str) -> Iterator[ManagementApi]:
 
 
 def kept(api: ManagementApi) -> dict[str, bytes]:
-    """Every object that was written, by its kind: as it is, and what is packed in it."""
+    """Return every written object by kind, both as stored and with its packed contents decoded."""
     found: dict[str, bytes] = {}
     for (plural, _, _), each in api.objects.items():
         packed = [zlib.decompress(base64.b64decode(text)) for text in each.get("binaryData", {}).values()]

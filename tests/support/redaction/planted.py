@@ -28,7 +28,7 @@ class Planted:
     known: dict[str, str] = field(default_factory=dict)
 
     def text(self, name: str, prefix: str = "planted") -> str:
-        """Plant a text that nothing else holds."""
+        """Plant a unique text."""
         self.known[name] = f"{prefix}{secrets.token_hex(16)}"
         return self.known[name]
 
@@ -41,7 +41,7 @@ class Planted:
         return self._write(name, self._key(name, rsa.generate_private_key(65537, 2048)))
 
     def kubeconfig(self, path: Path, token: str) -> None:
-        """Plant a token and a client's key in a kubeconfig that is there."""
+        """Plant a token and a client key in an existing kubeconfig."""
         key = ec.generate_private_key(ec.SECP256R1())
         name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "reader")])
         now = dt.datetime.now(dt.UTC)
@@ -59,7 +59,7 @@ class Planted:
         path.write_text(json.dumps(document), "utf-8")
 
     def plugin(self, path: Path, token: str) -> None:
-        """Let a kubeconfig that is there run a plugin, which is given a secret, prints one, and complains with one."""
+        """Add a plugin to an existing kubeconfig. It receives one secret, prints one, and writes one to stderr."""
         given, complaint = self.text("exec plugin's variable"), self.text("exec plugin's complaint", "ghp_")
         script = path.with_suffix(".sh")
         status = json.dumps(
@@ -106,6 +106,6 @@ def _shapes(secret: str) -> Iterable[bytes]:
     plain = secret.encode()
     yield plain
     yield quote(secret, safe="").encode()
-    # The middle of its base64, whatever stands before it.
+    # The middle of its base64 encoding, for any prefix.
     for shift in range(3):
         yield base64.b64encode(b" " * shift + plain)[4:-4]

@@ -8,16 +8,16 @@ from threading import Thread
 from typing import Any, Final
 
 NAMES: Final = {"api": "alertmanager", "services": "slack", "v2": "pagerduty", "hook": "webhook", "v1": "traces"}
-"""Who a path belongs to, by its first part."""
+"""Receiver names by the first segment of the path."""
 
 
 @dataclass
 class Received:
-    """What came.
+    """The received requests.
 
     Attributes:
         url: where to send it.
-        bodies: everything that each of ``NAMES`` was sent, without headers and paths: there secrets belong.
+        bodies: everything sent to each of ``NAMES``, without headers and paths, where secrets are expected.
     """
 
     url: str
@@ -42,7 +42,7 @@ def receiver() -> Iterator[Received]:
             self.wfile.write(b"{}")
 
         def log_message(self, *_: Any) -> None:
-            """Say nothing."""
+            """Suppress the request log."""
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     received = Received(f"http://127.0.0.1:{server.server_port}")

@@ -19,7 +19,7 @@ from monitor.model.verdict import Decision, DecisionKind, Evidence, GateState, H
 
 
 def switching(at: float = NOW) -> Status:
-    """The failover of linux-x64 is running: west is open, east is being shut."""
+    """The failover of linux-x64 is running: west is open, east is being closed."""
     found = runners_pending(at)
     status = with_finding(starved(at), found, since=at - 180.0)
     intent = running(at)
@@ -56,7 +56,7 @@ def switching(at: float = NOW) -> Status:
 
 
 def drained(at: float = NOW) -> Status:
-    """West is drained for two hours, linux-x64 is to move at night, and drills are scheduled."""
+    """West is drained for two hours, linux-x64 will switch over at night, and drills are scheduled."""
     a_fleet = fleet()
     policy = replace(a_fleet.pools["linux-x64"].policy, drill_every=7 * 86400.0, drill_window="02:00-05:00")
     pools = {**a_fleet.pools, "linux-x64": replace(a_fleet.pools["linux-x64"], policy=policy)}
@@ -87,7 +87,7 @@ def drained(at: float = NOW) -> Status:
 
 
 def counted(at: float = NOW) -> Status:
-    """The half-dead region, with what the Actions service, the listeners and ARC say of its runners."""
+    """The ``half_dead`` sample, with runner counts from the Actions service, the listeners and ARC."""
     status = suspect(at)
     seen, east = status.snapshot.github[CONNECTION], status.snapshot.clusters["east-1"]
     member = status.fleet.pools["linux-x64"].member("east-1")

@@ -1,4 +1,4 @@
-"""The fleets that the samples are of."""
+"""The fleets of the samples."""
 
 from collections.abc import Mapping
 

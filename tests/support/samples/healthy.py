@@ -1,4 +1,4 @@
-"""A fleet in which nothing is wrong: every other sample departs from it."""
+"""A healthy fleet, from which every other sample is derived."""
 
 from dataclasses import replace
 
@@ -121,7 +121,7 @@ def with_finding(status: Status, found: Finding, *, since: float, outranked: tup
 
 
 def _day(at: float, state: PoolState) -> tuple[Stretch, ...]:
-    """Served all the time; linux-x64 was elsewhere for two hours, and nowhere before that."""
+    """Return a day of availability. Only linux-x64 was down, and then ran in another cluster for two hours."""
     served = Stretch(at - 90_000.0, Availability.SERVES, state.open)
     if state.pool != "linux-x64":
         return (served,)

@@ -52,7 +52,7 @@ def finding(
 
 
 def runners_pending(at: float) -> Finding:
-    """East takes jobs that it can't run."""
+    """East accepts jobs that it can't run."""
     return finding(
         "RunnersPending",
         Subject(SubjectKind.MEMBER, "linux-x64@east-1"),

@@ -1,4 +1,4 @@
-"""One trouble at a time."""
+"""Samples with one problem each."""
 
 from dataclasses import replace
 
@@ -33,7 +33,7 @@ from monitor.model.verdict import (
 
 
 def conflict(at: float = NOW) -> Status:
-    """The standby's listener dies of a session conflict: loud, and no reason to switch."""
+    """The standby's listener exits with a session conflict, which alerts but is no reason to switch."""
     found = finding(
         "DuplicateScaleSet",
         Subject(SubjectKind.MEMBER, "linux-x64@west-1"),
@@ -125,7 +125,7 @@ def suspect(at: float = NOW) -> Status:
 
 
 def half_dead(at: float = NOW) -> Status:
-    """East has failed for long enough: that is held to be so, and a person is asked, as the pool's mode wants it."""
+    """East's failure is confirmed, and the operator is asked to approve a failover, as the pool's mode requires."""
     found = runners_pending(at)
     status = with_finding(starved(at), found, since=at - 15.0)
     pool = status.fleet.pools["linux-x64"]
@@ -207,7 +207,7 @@ def proposed(at: float = NOW) -> Status:
 
 
 def blind(at: float = NOW) -> Status:
-    """Most paths do not answer: it is us."""
+    """Most sources are unreachable, so the problem is on the monitor's side."""
     found = finding(
         "ObserverBlind",
         OBSERVER,

@@ -35,7 +35,7 @@ def installed(release: str, file: str, kind: str) -> dict[str, Any]:
 
 @contextmanager
 def charts(release: str) -> Iterator[None]:
-    """Let every stand-in for ARC install the very objects of a release's charts."""
+    """Make every stand-in for ARC install the exact objects of a release's charts."""
 
     def controller(one: Installation) -> dict[str, Any]:
         chart = installed(release, "controller", "Deployment")
@@ -60,7 +60,7 @@ def recorded(plural: str) -> dict[str, Any]:
 
 
 def recorded_list(plural: str) -> dict[str, Any]:
-    """What the API server answered to a LIST when ARC's own controller had been at work."""
+    """Return the API server's response to a LIST, recorded with ARC's real controller running."""
     [found] = read(RECORDED / "objects" / f"{plural}.yaml")
     return found
 
@@ -81,7 +81,7 @@ def leaves(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
 
 
 def unlike(ours: Any, theirs: Any, on_purpose: Mapping[str, str]) -> list[str]:
-    """Every difference that is not on purpose, and every purpose for which there is no difference.
+    """Return every unexpected difference, and every expected difference that is missing.
 
     Args:
         ours: an object of a stand-in.

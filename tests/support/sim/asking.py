@@ -1,4 +1,4 @@
-"""How the tests of the simulated world ask it, in process and in simulated time."""
+"""Helpers that query the simulated world, in process and in simulated time."""
 
 import json
 from typing import Any

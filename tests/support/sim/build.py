@@ -1,6 +1,6 @@
 """Build the programs that drive GitHub's own scale set client into the user's cache. Run by `make kube`.
 
-Imported, it says where they lie. A change of their source gives them another folder, so that none is ever stale.
+Importing it gives their paths. A change of their source selects a new folder, so that none is ever stale.
 """
 
 import hashlib
@@ -32,7 +32,7 @@ def absent() -> list[str]:
 
 
 def missing() -> str | None:
-    """Return a sentence that says what to do before these tests can run; None where all is there."""
+    """Return what to do before these tests can run; None if nothing is missing."""
     if absent():
         return f"GitHub's own scale set client is not built in {folder()}: run `make kube` (needs Go)"
     return None

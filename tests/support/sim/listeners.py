@@ -12,7 +12,7 @@ from monitor.sim.world import World
 
 NAME = "arc-linux"
 
-# The shapes of ARC's own output, as facts about the releases have them.
+# The formats of ARC's own output, as recorded for each release.
 CONFLICT_EXCEPTION = re.compile(r"RunnerScaleSetSessionConflictException")
 FATAL = re.compile(r"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d Application returned an error: (?P<err>.*)$")
 
@@ -28,7 +28,7 @@ def pods(world: World, cluster: str) -> list[Any]:
 
 
 def exit_evidence(world: World, clock: SimClock, cluster: str, name: str) -> str:
-    """Watch a listener until one of its pods has said its last words."""
+    """Watch a listener until one of its pods has written its last log line."""
     for _ in range(400):
         run(world, clock, 0.2, step=0.2)
         pod = world.clusters[cluster].get("pods", "arc-systems", name)

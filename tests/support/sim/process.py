@@ -10,12 +10,12 @@ from contextlib import contextmanager
 from typing import Any
 
 FEW = 'ulimit -Sn 64 && exec "$@"'
-"""How many open files a shell may allow, made small."""
+"""A shell command that runs its arguments with a low limit on open files."""
 
 
 @contextmanager
 def alone(*arguments: str) -> Iterator[tuple[subprocess.Popen[str], dict[str, str]]]:
-    """The simulator as a process of its own; what it says of itself, once it is up."""
+    """Run the simulator as a separate process; yield it with the details that it prints at startup."""
     command = ["sh", "-c", FEW, "sh", sys.executable, "-m", "monitor.sim", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         assert process.stdout is not None

@@ -1,5 +1,5 @@
-"""GitHub's published OpenAPI descriptions, and the witness that holds every exchange with the simulated REST API
-against them: requests and answers, successes and errors, whichever test they were made by.
+"""GitHub's published OpenAPI descriptions, and a witness that validates every exchange with the simulated REST API
+against them: requests and responses, successes and errors, from every test.
 """
 
 import json
@@ -19,7 +19,7 @@ from monitor.sim.middleware import Exchange
 VARIABLE: Final = "GITHUB_OPENAPI"
 APPLIANCE: Final = ("ghes-3.19",)
 HOSTED: Final = ("api.github.com", "ghec")
-"""The first has no enterprises; what both describe is held against both."""
+"""The first has no enterprises. Operations that both describe are validated against both."""
 
 ERRORS: Final = {301, 307, 400, 401, 403, 404, 409, 422, 429, 500, 502, 503, 504}
 """What any operation may answer, listed or not: the descriptions name few errors, and redirects of few operations."""
@@ -28,7 +28,7 @@ MAY_LACK: Final = re.compile(
     r"/repos/[^/]+/[^/]+/actions/(runs/[^/]+/(pending_deployments|concurrency_groups)|concurrency_groups/.+)"
     r"|/repos/[^/]+/[^/]+/(actions/workflows/[^/]+|contents/.+|tags)"
 )
-"""Operations that a cut description may leave out; the whole one has them, and then they are held to it."""
+"""Operations that a trimmed description may omit. They are validated if the full description is used."""
 
 _NUMBER: Final = re.compile(r"(?<=/)\d+")
 _WORD: Final = re.compile(r"[a-z_]{1,16}")
@@ -36,7 +36,7 @@ _ERROR: Final = {"allOf": [{"$ref": "#/components/schemas/basic-error"}], "requi
 
 
 def nullable(schema: Any) -> Any:
-    """Turn OpenAPI's `nullable` into JSON Schema's way of saying it."""
+    """Convert OpenAPI's `nullable` to its JSON Schema equivalent."""
     if isinstance(schema, list):
         return [nullable(one) for one in schema]
     if not isinstance(schema, dict):
@@ -81,7 +81,7 @@ class Description:
         return cls(name, json.loads((Path(os.environ[VARIABLE]) / f"{name}.json").read_text("utf-8")))
 
     def find(self, method: str, path: str) -> tuple[Operation, dict[str, str]] | None:
-        """Return the operation that a request is, with the values of its path's parameters."""
+        """Return the operation that matches a request, with the values of its path parameters."""
         for operation in self.operations.get(method, ()):
             if found := operation.pattern.fullmatch(path):
                 return operation, dict(zip(operation.names, found.groups(), strict=True))
@@ -94,7 +94,7 @@ class Description:
             return None
         operation, values = found
         problems = list(self._answer(operation, exchange))
-        # A bad request that was refused is none of the simulator's mistakes.
+        # A bad request that was refused is not an error of the simulator.
         if exchange.status < 400:
             problems += self._request(operation, values, exchange)
         return problems
@@ -176,7 +176,7 @@ class Description:
 
 
 def _typed(kind: str | None, text: str) -> object:
-    """Return a parameter as the type that it is meant to have, where it can be read so."""
+    """Convert a parameter to its declared type, if possible."""
     match kind:
         case "integer" if text.isdigit():
             return int(text)
@@ -192,7 +192,7 @@ def description(name: str) -> Description:
 
 
 class Witness:
-    """Looks at every exchange, and keeps what is wrong with it until it is asked.
+    """Validates every exchange, and collects the problems until ``take`` is called.
 
     Attributes:
         seen: every (method, path of the description, status) that was looked at.
@@ -205,7 +205,7 @@ class Witness:
         self._lock = threading.Lock()
 
     def __call__(self, exchange: Exchange) -> None:
-        """Look at an exchange; one that is built like an earlier one is known already."""
+        """Validate an exchange, unless it has the same structure as an earlier one."""
         path = _NUMBER.sub("0", exchange.path)
         kind = (exchange.method, path, exchange.appliance, tuple(exchange.query.items()), exchange.status)
         answered = None if exchange.status == 304 else skeleton(exchange.answered)  # a 304 has no body to look at

@@ -1,6 +1,6 @@
 """``make soak``: random timelines of faults through the whole daemon, and a table of what an outside judge saw.
 
-``SOAK_SEED`` chooses the row of timelines, ``SOAK_TIMELINES`` says how many, ``SOAK_PROCESSES`` on how many cores, and
+``SOAK_SEED`` selects the series of timelines, ``SOAK_TIMELINES`` their number, ``SOAK_PROCESSES`` the cores, and
 ``SOAK_ONLY=SEED:NUMBER`` plays and prints a single one. If interrupted, it reports the finished timelines
 and the ``SOAK_FIRST`` value for resuming.
 The exit status is 1 when a switch was wrong or missed, or a long queue time went unreported.
@@ -56,7 +56,7 @@ def main() -> int:
 
 
 def failures(console: Console, figures: Figures) -> None:
-    """Name every timeline with something that must not have happened, as it is played alone."""
+    """List every timeline with a violation, and the setting that replays it alone."""
     for number, what in figures.failures:
         console.print(f"- SOAK_ONLY={SEED}:{number}: {what}", markup=False, soft_wrap=True)
 
@@ -89,7 +89,7 @@ def one(console: Console, seed: int, number: int) -> int:
 
 
 def show(console: Console, figures: Figures) -> None:
-    """Print the report: what must not have happened, what is worth knowing, and how often each fault was there."""
+    """Print the report: violations, other statistics, and how often each fault occurred."""
     hours = figures.seconds / 3600
     console.print(f"seed {SEED}: {figures.timelines:,} timelines, {hours:,.0f} hours of simulated time, "
                   f"{figures.cpu / max(1, figures.timelines):.2f}s of CPU each\n")  # fmt: skip

@@ -1,7 +1,7 @@
 """What users may expect, in seconds. The judge takes no number from the product, so that no setting can move these."""
 
 GRACE = 70.0
-"""No observer that polls every 30 seconds knows of a change sooner."""
+"""An observer that polls every 30 seconds can't detect a change sooner."""
 
 OPEN_WITHIN = 420.0
 """From the first job that a failed member keeps waiting until a healthy member accepts jobs."""

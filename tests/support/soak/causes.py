@@ -1,4 +1,4 @@
-"""Which findings name which fault: what an operator who knows of it would call right, as its remedy or its effect."""
+"""The finding codes that an operator would accept for each fault, because they name its remedy or its effect."""
 
 from collections.abc import Collection, Mapping
 
@@ -6,7 +6,7 @@ _NO_RUNNERS = frozenset({"RunnersPending", "JobsBoundInVain", "SlotsLost"})
 _NO_LISTENER = frozenset({"ListenerPodMissing", "ListenerNotStarting", "RunnersPending", "JobsBoundInVain"})
 _LEFT_SESSION = frozenset({"StaleSession", "SessionStuck"})
 _NO_SESSION = frozenset({"RunnersPending", "JobsBoundInVain"})
-"""Without a session, or while it hangs, a listener asks for no runners, which the finding says."""
+"""Without a session, or while it hangs, a listener requests no runners, and the finding reports that."""
 
 _LOOPS = frozenset({"ListenerCrashLoop", "ListenerRestarts"})
 _DOUBLE = frozenset({"DuplicateScaleSet", "SharedScaleSetId", "OrphanListener"})
@@ -78,5 +78,5 @@ CAUSES: Mapping[str, frozenset[str]] = {
 def explains(code: str, faults: Collection[str]) -> bool:
     """Whether a finding of that code names one of the faults, or what any of them does."""
     if code == "RegionDark" and len(faults) > 1 and not _SILENT.isdisjoint(faults):
-        return True  # an API that does not answer, and runners that do not come up: from outside it is the same
+        return True  # an unreachable API together with runners that don't start looks the same from outside
     return code in _POOL_WIDE or any(code in CAUSES[fault] for fault in faults)

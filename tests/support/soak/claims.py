@@ -1,4 +1,4 @@
-"""What the daemon did and said in one cycle, reduced to what the judge needs."""
+"""What the daemon did and reported in one cycle, reduced to what the judge needs."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -14,7 +14,7 @@ Member = tuple[str, str]
 
 @dataclass(frozen=True)
 class SeenSwitch:
-    """A switch that the daemon began by itself.
+    """An automatic switch.
 
     Attributes:
         at: when it was decided.
@@ -34,7 +34,7 @@ class SeenSwitch:
 
     @property
     def text(self) -> str:
-        """What it does, for people."""
+        """Describe the switch in readable form."""
         gates = (("opens", self.opens), ("closes", self.closes))
         does = " and ".join(f"{verb} {', '.join(map('@'.join, members))}" for verb, members in gates if members)
         return f"{self.kind} ({self.code}) {does}"
@@ -57,7 +57,7 @@ class Claims:
         busy: a switch is running.
         reported: subjects that are not healthy, or have a finding that asks for a reaction.
         proposed: members that an operator is asked to fail over from.
-        decisions: each pool's decision with its blocks, for people.
+        decisions: each pool's decision with its blocks, in readable form.
         pages: those that this cycle sends.
     """
 

@@ -1,4 +1,4 @@
-"""The fleets that random timelines happen to: clusters, gates and how jobs come, a handful of each."""
+"""The fleets for random timelines: a handful of variants each of clusters, gates and job traffic."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -11,7 +11,7 @@ from monitor.sim.traffic import TrafficPart
 
 REPOSITORIES = ("web", "api", "worker")
 TIMING = {"poll": "30s", "cycle": "30s", "freshness": "90s"}
-"""Half as many polls as by default, and a cycle for each, so that a timeline costs a third; all else is as it comes."""
+"""Half the default number of polls, with one cycle each, so that a timeline costs a third. The rest is default."""
 
 
 @dataclass(frozen=True)
@@ -20,12 +20,12 @@ class Fleet:
 
     Attributes:
         regions: clusters by region; the first region's gates are open, all of them where ``serve_all``.
-        gate: by what jobs are let in.
+        gate: the gate strategy.
         warm: runners that every scale set keeps; 0 scales to zero. ``slots`` are as many as it may have.
         service: the daemon asks the Actions service too, and not only the sentinel repositories and runner groups.
         metrics: it reads the listeners' metrics, which count the jobs that fail.
         guests: pools that share runner groups across clusters: by name, for each cluster with a scale set of theirs,
-            the cluster whose group that is in. The first one serves.
+            the cluster whose group that is in. The first one is active.
         traffic: runs by pool, instead of a job every ``jobs_every`` seconds.
         nodes: autoscaled nodes by cluster, or for ``all``.
         limits: other numbers of ``slots``, by pool or cluster.
@@ -62,7 +62,7 @@ class Fleet:
 
     @property
     def shares_gates(self) -> bool:
-        """Whether every pool of a cluster is behind one gate, so that they move together or not at all."""
+        """Return whether all pools of a cluster share one gate, so that they switch together or not at all."""
         return self.gate is GateStrategy.RUNNER_GROUP_ACCESS
 
     @property
@@ -79,7 +79,7 @@ class Fleet:
         return f"{pool}_runner".upper()
 
     def configuration(self) -> dict[str, Any]:
-        """What the daemon's configuration says of it beside the clusters and GitHub."""
+        """Return the fleet's part of the daemon's configuration, apart from the clusters and GitHub."""
         policy = {"mode": "auto", "serve": "all" if self.serve_all else "one"}
         policy |= {"overflow": "on-load", "rescue": "auto"} if self.on_load else {}
         pools = {pool: self._pool(pool) for pool in self.pools}
@@ -146,7 +146,7 @@ FLEETS = (
 def with_guests(fleet: Fleet, number: int) -> Fleet:
     """The fleet with one more pool, in the runner groups of other clusters than its own.
 
-    It has a place to go when the first cluster is left, or none, or only that cluster itself.
+    When the first cluster fails, that pool has a target, no target, or only that cluster itself.
     """
     if not fleet.shares_gates:
         return fleet

@@ -1,4 +1,4 @@
-"""The judge of one timeline: it compares what the daemon did and said with what was true of the simulated world.
+"""The judge of one timeline: it compares what the daemon did and reported with the simulated world's real state.
 
 Its limits are those of ``bounds``. It counts these mistakes:
 
@@ -15,9 +15,9 @@ Its limits are those of ``bounds``. It counts these mistakes:
 * **needless**: a page although no user waits or loses a job around that time. A job that a rightful failover has saved
   counts as waiting. No page is needless while neither an open cluster nor GitHub can be read.
 
-These are reported, but are no failures:
+These are reported, but don't count as failures:
 
-* **unseen**: a target could not run jobs, which nothing shows before it has some.
+* **unseen**: a target could not run jobs, which is invisible until it gets some.
 * **blame**: a confirmed failure of a place without a fault.
 * **hint**: the right place, but a finding that names none of its faults (``causes``).
 """
@@ -37,7 +37,7 @@ from monitor.model.verdict import Subject, SubjectKind
 from monitor.sim.waits import Waits
 
 QUIET = 180.0
-"""Seconds after the last failover of a timeline in which something may still be said."""
+"""Seconds after the last failover of a timeline in which the daemon may still report something."""
 
 RUNNERS_DO_NOT_COME_UP = frozenset(
     {
@@ -66,7 +66,7 @@ NO_SWITCH: Mapping[str, str] = {
 
 
 FAILURES = ("wrong", "missed", "silent", "needless", "cut off")
-"""Kinds of mistakes that must not be."""
+"""The kinds of mistakes that fail a run."""
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ class Mistake:
     Attributes:
         kind: one of those in this module's description.
         what: for the table, without names of clusters; equal mistakes are counted under it.
-        text: for people.
+        text: a readable description.
     """
 
     kind: str
@@ -115,7 +115,7 @@ class Judge:
 
     @property
     def switches(self) -> tuple[SeenSwitch, ...]:
-        """Every switch that the daemon began by itself, as it stood last."""
+        """Return every automatic switch in its latest state."""
         return tuple(self._automatic.values())
 
     @property
@@ -124,9 +124,9 @@ class Judge:
         return tuple(move for move in self.switches if move.kind == "failover")
 
     def over(self, now: float) -> bool:
-        """Whether nothing is left to be seen: the time is up, or every pool has failed over, and nothing came after.
+        """Return whether the timeline is finished: the time is up, or every pool has failed over and nothing followed.
 
-        While a page is in doubt, it is not: users may still come to harm for ``RECENT``.
+        It continues while a page may still prove needed, because users may be affected for another ``RECENT``.
         """
         if self._doubted:
             return False
@@ -137,7 +137,7 @@ class Judge:
         return moved and not self._running and now - last > QUIET
 
     def look(self, claims: Claims, now: float) -> None:
-        """Take one look, after a cycle."""
+        """Run all checks after a cycle."""
         self._keep(now)
         self._running = claims.busy
         saved = False
@@ -160,7 +160,7 @@ class Judge:
         self._judge_pages(claims, now, saved=saved)
         self._looked_at = now
 
-    # What has held without a break, and since when.
+    # Conditions that have held without a break, and since when.
 
     def _keep(self, now: float) -> None:
         fleet, truth = self.timeline.fleet, self.truth
@@ -215,7 +215,7 @@ class Judge:
         since = self._since.get(key)
         return 0.0 if since is None else now - since
 
-    # Switches that were.
+    # Switches that happened.
 
     def _judge_switch(self, move: SeenSwitch, now: float) -> bool:
         """Note what is wrong with a new switch; return whether nothing is."""
@@ -288,7 +288,7 @@ class Judge:
         return new
 
     def _judge_cut_off(self, now: float) -> None:
-        """Whoever is in a runner group that a switch shuts has another one; no operator takes part in a timeline."""
+        """Check that every pool in a group that a switch closes has another open group. Timelines have no operator."""
         fleet = self.timeline.fleet
         for pool in (*fleet.pools, *fleet.guests) if fleet.shares_gates else ():
             if self.truth.cut_off(pool) and self._first("cut off", pool):
@@ -297,14 +297,14 @@ class Judge:
                 self._note("cut off", "guest" if pool in fleet.guests else "pool", now - self.began, text)
 
     def _survivors(self, move: SeenSwitch, now: float) -> tuple[str, ...]:
-        """Of a switch that only shuts: a member that stays open, the one that could serve last."""
+        """For a switch that only closes gates, return the remaining open member that could run jobs most recently."""
         pool, shut = move.pools[0], move.closes
         left = [one for one in self.timeline.fleet.clusters if (pool, one) not in shut]
         opened = [one for one in left if self.truth.lets_in(pool, one)]
         return tuple(sorted(opened, key=lambda one: self._for(now, "fails", pool, one))[:1])
 
     def _can_be_seen(self, cluster: str) -> bool:
-        """Whether what keeps a member from serving shows while no job is there: everything but its runners."""
+        """Return whether a member's problem is visible without jobs, which is true of all but runner problems."""
         arc = self.truth.world.arcs[cluster]
         runners = arc.runners_stuck or arc.runners_failing or arc.runners_deaf or arc.runner_quota is not None
         runners = runners or arc.runners_left_over or arc.jobs_fail_after is not None or arc.evicts_after is not None
@@ -316,15 +316,15 @@ class Judge:
             return True
         return not any(one.session is not None and one.session.held for one in listeners)
 
-    # Switches that were not.
+    # Missed switches.
 
     def _judge_rest(self, pool: str, claims: Claims, now: float) -> None:
         fleet, truth = self.timeline.fleet, self.truth
         for cluster in fleet.clusters:
             opened = [one for one in fleet.clusters if one != cluster and truth.lets_in(pool, one)]
-            # What only one member has is judged against the others, so that their troubles count too.
+            # A member is compared with the others, so their problems count too.
             unhealthy = tuple(one for one in opened if not truth.serves(pool, one))
-            # Pools that share a gate are left together, once each has failed for long enough.
+            # Pools that share a gate fail over together, once each has failed for long enough.
             shows = (
                 tuple(truth.shows(one, cluster) for one in (fleet.pools if fleet.shares_gates else (pool,))),
                 unhealthy,
@@ -360,7 +360,7 @@ class Judge:
         self._note("missed", f"{faults}, {what}: {decision}", now - self.began, text)
 
     def _watched(self, now: float, *key: str) -> float:
-        """Seconds for which it has held and the daemon could time it: again when its clock jumps or it is restarted."""
+        """Return for how many seconds the condition has held, counted from the daemon's last restart or clock jump."""
         return min(self._for(now, *key), self._undisturbed(now))
 
     def _undisturbed(self, now: float) -> float:
@@ -370,9 +370,9 @@ class Judge:
         return elapsed - anew
 
     def _asked(self, claims: Claims, pool: str, cluster: str) -> bool:
-        """Whether a person has been asked to leave the member, where that is all that is promised.
+        """Return whether a failover was proposed to the operator, in a case where only a proposal is promised.
 
-        It is where the runners outlived a silent API: waiting may help as much as leaving does.
+        That applies if the runners outlived an unreachable API, because waiting may help as much as a failover.
         """
         return (pool, cluster) in claims.proposed and ("outlived", pool, cluster) in self._since
 
@@ -407,9 +407,9 @@ class Judge:
         return not (own & NO_SWITCH.keys() or own & shared or alike)
 
     def _kept_by_guests(self, cluster: str, now: float) -> bool:
-        """Whether a pool in the cluster's runner group has no good place to go, so that an operator has to decide.
+        """Return whether a pool in the cluster's runner group has no good target, so that an operator has to decide.
 
-        One that is healthy in the same cluster speaks against a fault of it. Where the cluster's API is silent, such a
+        A healthy pool in the same cluster is evidence against a cluster fault. If the API is unreachable, such a
         pool's runners also keep GitHub from showing whether it is down.
         """
         truth = self.truth
@@ -426,13 +426,13 @@ class Judge:
 
     @property
     def silent(self) -> float:
-        """Seconds for which users waited, or their jobs failed, for longer than the bound while nothing was said."""
+        """Return the seconds for which jobs were queued or failing beyond the limit without any report."""
         return self._silent
 
     def _judge_silence(self, pool: str, claims: Claims, now: float) -> None:
-        """Count the time since the last look if users have waited for too long and nothing is said of it."""
+        """Count the time since the last check if jobs have been queued for too long and nothing reports it."""
         bound = bounds.LONG_WAIT + GRACE
-        # A switch that closes a gate says by itself that jobs from before it may wait.
+        # A switch that closes a gate implies that earlier jobs may stay queued.
         moved = max((move.at for move in self.switches if move.closes and pool in move.pools), default=0.0)
         waited = min(self.truth.longest_wait(pool, now), now - moved)
         opened = (one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one))
@@ -450,8 +450,8 @@ class Judge:
     def _failed(self, pool: str, cluster: str, now: float) -> int:
         """Jobs that failed at a member one after the other, where the daemon has a source that counts them.
 
-        It counts again after a restart: the source's counters say what was added, not when. For jobs that lost their
-        runner, GitHub's list of runners is the source, where scale sets stay in their group.
+        The count restarts with the daemon: the source's counters show what was added, not when. For jobs that lost
+        their runner, GitHub's list of runners is the source, where scale sets stay in their group.
         """
         fleet = self.timeline.fleet
         if not fleet.moves_scale_sets:
@@ -463,7 +463,7 @@ class Judge:
         return self.truth.jobs_fail(pool, cluster, now, min(bounds.FAILED_WITHIN, self._undisturbed(now)))
 
     def _is_reported(self, pool: str, claims: Claims) -> bool:
-        """Whether a finding speaks of where the pool's jobs go, or a verdict on that has not cleared yet."""
+        """Return whether a finding, or a verdict that has not cleared yet, covers where the pool's jobs go."""
         opened = {one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one)}
         return claims.busy or any(self._concerns(subject, pool, opened) for subject in claims.reported)
 
@@ -517,7 +517,7 @@ class Judge:
             self._note("blame", f"{finding.code} blames {what} for {faults or 'nothing'}", now - self.began, text)
 
     def _judge_hint(self, finding: Blame, blamed: set[str], now: float) -> None:
-        """Hold the named cause against the faults that are or were recently at the places that it blames."""
+        """Compare the named cause with the current and recent faults at the places that it blames."""
         there = {one.fault for place in (*blamed, GITHUB) for one in self._recent_faults(now, place)}
         if explains(finding.code, there) or (finding.code, str(finding.subject)) in self._reported:
             return
@@ -547,7 +547,7 @@ class Judge:
         self.mistakes.append(Mistake(kind, what, at, text))
 
     def report(self) -> Iterator[str]:
-        """Every mistake, and every switch, for people."""
+        """Yield every mistake and every switch in readable form."""
         for one in self.mistakes:
             yield f"{one.kind} at {one.at:.0f}s: {one.text}"
         for move in self.switches:

@@ -1,4 +1,4 @@
-"""Plays one timeline from beginning to end under the eyes of the judge."""
+"""Play one timeline from beginning to end, checked by the judge."""
 
 import asyncio
 from collections.abc import Callable
@@ -22,12 +22,12 @@ Change = Callable[[SoakRig], None]
 
 JUMP = 3600.0
 SLICE = 60.0
-"""Seconds after which it is asked whether there is anything left to be seen."""
+"""Seconds between checks of whether the timeline is finished."""
 
 
 @dataclass(frozen=True)
 class Played:
-    """What came of a timeline.
+    """The result of a timeline.
 
     Attributes:
         seconds: of simulated time.
@@ -47,7 +47,7 @@ Watch = Callable[[Status], None]
 
 
 def play(timeline: Timeline, folder: Path, change: Change | None = None, watch: Watch | None = None) -> Played:
-    """Play it in a fresh world; ``watch`` is shown every cycle."""
+    """Play a timeline in a fresh world; ``watch`` is called for every cycle."""
     if timeline.slow:
         return run_in_virtual_time(lambda: _play(timeline, folder, change, watch))
     return asyncio.run(_play(timeline, folder, change, watch))

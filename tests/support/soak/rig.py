@@ -56,7 +56,7 @@ class SoakRig(Rig):
             self.world.add_workload(pool, REPOSITORIES, interval=self.interval, duration=self.duration)
 
     def _park(self) -> None:
-        """Every group serves; the scale sets of the standbys are in a group that allows no repository."""
+        """Open every group, and put the standbys' scale sets in a group that allows no repository."""
         github, home = self.world.github, self.fleet.clusters[0]
         for name in self.fleet.clusters:
             github.allow(f"arc-{name}", *REPOSITORIES)
@@ -69,7 +69,7 @@ class SoakRig(Rig):
                 github.update_scale_set(self.world.scale_set(name, pool).id, parking.id, None)  # type: ignore[union-attr]
 
     def _name(self) -> None:
-        """Every group serves; a variable says which of the scale sets, each with a name of its own, gets the jobs."""
+        """Open every group. Each scale set has its own name, and a variable selects the one that gets the jobs."""
         github, home = self.world.github, self.fleet.clusters[0]
         for name in self.fleet.clusters:
             github.allow(f"arc-{name}", *REPOSITORIES)
@@ -83,7 +83,7 @@ class SoakRig(Rig):
             self.world.workloads[pool].label = f"vars.{self.fleet.variable(pool)}"
 
     async def know_quick_starts(self) -> None:
-        """Start the daemon again with the experience of days in which each runner started within 30 seconds."""
+        """Restart the daemon with days of history in which each runner started within 30 seconds."""
         known = {member.name: StartTimes(1, (30,) * 12) for member in self.settings.fleet.members}
         await teach_start_times(self.store, self.clock.now(), known)
         self.daemon = self.start()

@@ -1,4 +1,4 @@
-"""A long row of timelines across every core, and what came of it, added up."""
+"""Play a long series of timelines on all cores, and add up the results."""
 
 import gc
 import multiprocessing
@@ -22,7 +22,7 @@ AT_ONCE = 5
 
 @dataclass
 class Figures:
-    """What came of many timelines.
+    """The totals of many timelines.
 
     Attributes:
         seconds: of simulated time; ``cpu`` are those of the processor.
@@ -66,14 +66,14 @@ class Figures:
 
     @property
     def failures(self) -> list[tuple[int, str]]:
-        """Everything that must not have happened, each with the number of its timeline."""
+        """Return every violation with the number of its timeline."""
         bad = [(number, one) for kind in FAILURES for number, one in self.of(kind)]
         lines = [(number, f"{one.kind} at {one.at:.0f}s: {one.text}") for number, one in bad]
         return lines + [(number, f"crashed: {reason}") for number, reason in self.broken.items()]
 
 
 def some(seed: int, numbers: range) -> Figures:
-    """Play a few, in this process."""
+    """Play a few timelines in this process."""
     found = Figures()
     began = time.process_time()
     with tempfile.TemporaryDirectory(prefix="arc-monitor-soak-") as folder:
@@ -122,7 +122,7 @@ def every(seed: int, numbers: range, on_progress: Callable[[Figures, Figures], N
 
 
 def prepare() -> None:
-    """Make ready for thousands: no log, and a collector that does not look at what stays."""
+    """Prepare for thousands of timelines: disable logging, and exclude long-lived objects from garbage collection."""
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_IGN)
     quiet()

@@ -28,8 +28,8 @@ T = TypeVar("T")
 
 STORE, NAMES, PROXY, API, PLUGIN = SLOW
 SECONDS: Mapping[str, float] = {STORE: 2.0, NAMES: 10.0, PROXY: 0.5, API: 1.0, PLUGIN: 5.0}
-"""Seconds by what is slow: for each request to the store, GitHub or a cluster; for each new connection to a dark
-cluster, whose name nobody resolves; and for each new credential of a cluster."""
+"""Delays in seconds: for each request to the store, GitHub or a cluster; for each new connection to an unreachable
+cluster, whose name does not resolve; and for each new credential of a cluster."""
 
 CREDENTIAL_LASTS = 600.0
 

@@ -61,7 +61,7 @@ class Trouble:
 
     @property
     def text(self) -> str:
-        """The fault with its place, for people."""
+        """Describe the fault and its place in readable form."""
         arguments = ", ".join(f"{key} {value}" for key, value in self.arguments.items())
         return f"{self.fault} ({arguments})" if arguments else self.fault
 
@@ -72,7 +72,7 @@ class Timeline:
 
     Attributes:
         seed: of the simulated world's own randomness.
-        restarts: seconds at which the daemon is ended without a word and started again.
+        restarts: seconds at which the daemon is killed and restarted.
         jumps: seconds at which its wall clock jumps by an hour.
         slow: what is slow around the daemon, names of ``SLOW``.
         quick: whether the daemon knows from earlier days that runners start within 30 seconds.
@@ -115,7 +115,7 @@ Arguments = Callable[[Random, Fleet], dict[str, Any]]
 
 
 def _cluster(random: Random, fleet: Fleet) -> dict[str, Any]:
-    # The faults that matter are those of the member that serves.
+    # The faults that matter are those of the active member.
     names = fleet.clusters
     return {"cluster": names[0] if random.random() < 0.6 else random.choice(names)}
 
@@ -229,7 +229,7 @@ def draw(random: Random) -> Timeline:
         at = float(random.choice(_BEGIN))
         lasts = random.random() < 0.5
         until = None if lasts else at + random.choice(_LAST)
-        # One fault of a kind at a place: to end one of two that are the same would end both.
+        # At most one fault of a kind per place, because clearing one of two equal faults would clear both.
         troubles.setdefault((name, str(arguments.get("cluster", ""))), Trouble(name, at, until, arguments))
     restarts = (float(random.choice(_BEGIN)),) if random.random() < 0.08 else ()
     jumps = (float(random.choice(_BEGIN)),) if random.random() < 0.05 else ()
@@ -242,5 +242,5 @@ def draw(random: Random) -> Timeline:
 
 
 def numbered(seed: int, number: int) -> Timeline:
-    """The timeline of that number of a seed's long row; every second fleet is known to start runners quickly."""
+    """Return the timeline with this number in a seed's series; every second fleet is known to start runners quickly."""
     return replace(draw(Random(f"{seed}:{number}")), quick=number % 2 == 1)  # noqa: S311 - it must repeat itself

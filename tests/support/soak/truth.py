@@ -1,6 +1,6 @@
-"""What is true of the simulated world: who can serve, who lets jobs in, and whose fault it is. The daemon is not asked.
+"""The simulated world's real state, without the daemon: which members work, which are open, and where faults are.
 
-Read from the world's own state, not from the names of faults; a test holds it to the jobs that really start.
+It is read from the world's state, not from the names of faults. A test compares it with the jobs that really start.
 """
 
 from collections.abc import Iterable, Mapping
@@ -20,7 +20,7 @@ from monitor.sim.world import World
 NAMESPACE = "arc-runners"
 GITHUB = "GitHub"
 WATCHED = ("web",)
-"""The sentinel repositories: whose jobs the daemon sees waiting."""
+"""The sentinel repositories, whose queued jobs the daemon sees."""
 
 _BOUND = {JobState.ASSIGNED, JobState.STRANDED}
 _WAITS = {JobState.QUEUED, *_BOUND}
@@ -28,24 +28,24 @@ _WAITS = {JobState.QUEUED, *_BOUND}
 
 @dataclass(frozen=True)
 class Truth:
-    """Looks at a world.
+    """Reads the real state of a world.
 
     Attributes:
-        fleet: whose members it is asked about.
+        fleet: the fleet whose members are queried.
     """
 
     world: World
     fleet: Fleet
 
     def serves(self, pool: str, cluster: str) -> bool:
-        """Whether a job that is let in to the member would be run, apart from how full it is."""
+        """Return whether the member would run a job that it gets, regardless of its load."""
         return not self.problems(pool, cluster)
 
     def problems(self, pool: str, cluster: str) -> frozenset[str]:
-        """Everything that keeps a job that is let in to the member from being run; empty when it would be.
+        """Return everything that keeps the member from running a job that it gets; empty if nothing does.
 
-        It would be where a listener that works holds the session, and its cluster starts runners. Which cluster that
-        is does not matter to the jobs: an intruder that holds the session runs them.
+        A job runs if a working listener holds the session and its cluster starts runners. Which cluster that
+        is does not matter to the jobs: a second installation that holds the session runs them.
         """
         there = self._at_github(self._installed(pool, cluster))
         if there is None:
@@ -113,7 +113,7 @@ class Truth:
         return {self.fleet.scale_set(pool, cluster) for cluster in self.fleet.clusters}
 
     def harmed(self, now: float) -> bool:
-        """Whether any user waits for longer than runners usually take, or has just lost a job."""
+        """Return whether any job has been queued for longer than runners usually take, or has just been lost."""
         jobs = self.world.jobs
         if any(now - job.queued_at >= USUAL_WAIT for job in self._waiting()):
             return True
@@ -157,15 +157,15 @@ class Truth:
         return frozenset(name for name, there in found.items() if there)
 
     def shows(self, pool: str, cluster: str) -> frozenset[str]:
-        """What can be seen of a member's problems; where that changes, whoever watches has to time it again.
+        """Return a member's visible problems. When they change, an observer has to restart its timer.
 
-        A silent API hides everything behind it.
+        An unreachable API hides everything behind it.
         """
         problems = self.problems(pool, cluster)
         return problems | {"API silent"} if problems and self.silent(cluster) else problems
 
     def lets_in(self, pool: str, cluster: str) -> bool:
-        """Whether jobs of users reach the member: GitHub's truth."""
+        """Return whether users' jobs reach the member, according to GitHub."""
         there = self._at_github(self._installed(pool, cluster))
         github = self.world.github
         if there is None:
@@ -185,7 +185,7 @@ class Truth:
         return not any(group is not None and any(map(group.serves, users)) for group in found)
 
     def waits(self, pool: str, clusters: Iterable[str], *, bound: bool = False) -> bool:
-        """Whether users wait: a job is bound to one of the clusters and not run, or, unless ``bound``, in the queue.
+        """Return whether a job is assigned to one of the clusters and not running, or, unless ``bound``, is unassigned.
 
         Only jobs that an observer can know of count.
         """
@@ -199,14 +199,14 @@ class Truth:
         )
 
     def wanted(self, pool: str) -> bool:
-        """Whether a job of the pool has no runner yet, however short it waits."""
+        """Return whether a job of the pool has no runner yet, however recently it was queued."""
         names = self._labels(pool)
         return any(job.label in names for job in self._waiting())
 
     def longest_wait(self, pool: str, now: float, *, lost: bool = True) -> float:
-        """Seconds for which the oldest visible job has waited that is in the queue or bound to a member that is open.
+        """Return the queue time in seconds of the oldest visible job that is unassigned or assigned to an open member.
 
-        What is bound to a member that was left is the business of ``arc-monitor stranded``. Jobs of a scale set that
+        Jobs that are assigned to a closed member are left to ``arc-monitor stranded``. Jobs of a scale set that
         was deleted count only with ``lost``: no cluster runs them, however many it runs.
         """
         sets = self.world.github.scale_sets
@@ -263,11 +263,11 @@ class Truth:
         return bool(self.world.arcs[cluster].cluster.api_faults.shut_by)
 
     def alive(self, pool: str, cluster: str) -> bool:
-        """Whether GitHub has a runner of the member that came up and lives."""
+        """Return whether GitHub has a runner of the member that came online and is still running."""
         return any(one.lost_at is None for one in self._came_up(pool, cluster))
 
     def lost_at(self, pool: str, cluster: str) -> float:
-        """When a runner of the member last died without a word, after it had come up; 0 when none did."""
+        """Return when the member last lost a runner that had come online; 0 if it never did."""
         return max((one.lost_at or 0.0 for one in self._came_up(pool, cluster)), default=0.0)
 
     def readable(self, cluster: str) -> bool:

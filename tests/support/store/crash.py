@@ -25,7 +25,7 @@ MOST = 40
 
 
 async def scene(path: Path, what: str, point: int) -> None:
-    """Begin or finish a switch in the store at ``path``, and die before the statement with number ``point``."""
+    """Begin or finish a switch in the store at ``path``, and get killed before statement number ``point``."""
     store = SqliteStore.open(str(path), FakeClock())
     if what == "finish":
         await store.begin(intent(), [MOVING])

@@ -32,7 +32,7 @@ def management_lease(
 
 @dataclass(frozen=True)
 class RealManagement:
-    """A place of one test's own at a real API server, reached with the rights of ``deploy/state-rbac.yaml``."""
+    """One test's own state on a real API server, accessed with the permissions of ``deploy/state-rbac.yaml``."""
 
     access: ManagementAccess
 

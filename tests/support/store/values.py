@@ -80,7 +80,7 @@ def request(name: str = "r1", at: float = 1.0) -> Request:
 
 
 def proposal(name: str = "p1") -> Proposal:
-    """A switch that waits for a person."""
+    """Return a switch that waits for an operator's approval."""
     return Proposal(name, "linux", ("eu-west",), ("us-east",), "RunnersPending", "move", 1.0, 2.0)
 
 

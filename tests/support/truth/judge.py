@@ -1,4 +1,4 @@
-"""Compare what the daemon says with the simulator's job log. It reads only public documents and PagerDuty's events."""
+"""Compare what the daemon reports with the simulator's job log, using only public documents and PagerDuty's events."""
 
 import math
 from bisect import bisect_left, bisect_right
@@ -31,7 +31,7 @@ _CANT_SEE = frozenset({"github", "observer"})
 
 @dataclass(frozen=True)
 class Statement:
-    """What one cycle says."""
+    """What the daemon reports in one cycle."""
 
     at: float
     headline: HeadlineDoc
@@ -61,7 +61,7 @@ class QueueTimes:
 
 @dataclass(frozen=True)
 class Said:
-    """Everything that the daemon said in one play; ``incidents`` are as of its end."""
+    """Everything that the daemon reported in one play; ``incidents`` are as of its end."""
 
     statements: Sequence[Statement]
     pages: Sequence[Page]
@@ -113,7 +113,7 @@ Case = tuple[str, float, str]
 
 
 def _silence(said: Said, happened: Happened) -> Iterator[Case]:
-    """Yield what stays unsaid for longer than ``LAG``."""
+    """Yield what goes unreported for longer than ``LAG``."""
     late = _Queue([wait for wait in happened.waits if wait.routable], LATE)
     since: dict[str, float] = {}
     for one in said.statements:

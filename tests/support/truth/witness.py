@@ -1,4 +1,4 @@
-"""Collect what a daemon in simulated time says: its status in each cycle, and the events that PagerDuty gets."""
+"""Collect what a daemon reports in simulated time: its status in each cycle, and the events that PagerDuty gets."""
 
 import json
 import math
@@ -19,7 +19,7 @@ _HIDING = frozenset({"region_dark", "api_unreachable", "api_unauthorised", "gith
 
 
 class Witness:
-    """Is shown every cycle, and stands in for PagerDuty's Events API."""
+    """Records every cycle, and stands in for PagerDuty's Events API."""
 
     def __init__(self, now: Callable[[], float]) -> None:
         self._now = now

@@ -23,7 +23,7 @@ class Desk:
 
     Attributes:
         turn: called for each turn; a test may replace it.
-        good: the page's tokens.
+        good: the page's valid tokens.
     """
 
     stage: Stage

@@ -12,14 +12,14 @@ VERSION = "4.14.1"
 
 
 def script() -> Path:
-    """Where axe-core is, or is to be."""
+    """Return the path of axe-core, whether or not it is installed yet."""
     base = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
     return Path(base) / "arc-monitor" / "axe" / VERSION / "node_modules" / "axe-core" / "axe.min.js"
 
 
 @cache
 def missing() -> str | None:
-    """Fetch it unless it is there; why it can't be had, None when it can."""
+    """Fetch axe-core if needed; return why it is unavailable, or None."""
     if script().exists():
         return None
     npm = shutil.which("npm")

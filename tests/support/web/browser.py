@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, Page, ViewportSize, expect, sync_playwr
 from support.paths import ROOT
 from support.web.site import Site
 
-expect.set_options(timeout=30_000)  # Chromium gets little of a busy machine
+expect.set_options(timeout=30_000)  # Chromium gets little CPU on a busy machine
 
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 ARGUMENTS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"]

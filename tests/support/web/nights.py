@@ -20,7 +20,7 @@ async def _settled(folder: Path, mode: str = "auto", **policy: str) -> Rig:
 
 
 def _asks(status: Status) -> object:
-    """Whether users wait and a command would help them."""
+    """Return whether jobs are queued and a command would help."""
     return all(decision.remedy for decision in status.decisions.values())
 
 
@@ -35,7 +35,7 @@ def _any_unhealthy(status: Status) -> bool:
 
 
 async def paused(folder: Path) -> tuple[Rig, Status]:
-    """A region dies while its pools are paused for hours."""
+    """A region goes down while its pools are paused for hours."""
     rig = await _settled(folder)
     now = rig.clock.now()
     await rig.store.save_pause(Pause("", "kim", "upgrade", now, now + 4 * HOUR))
@@ -72,7 +72,7 @@ async def both_regions(folder: Path) -> tuple[Rig, Status]:
 
 
 async def github(folder: Path) -> tuple[Rig, Status]:
-    """GitHub answers with errors, and says so."""
+    """GitHub returns errors, and declares an incident."""
     rig = await _settled(folder)
     rig.world.faults.start("github_errors", status=503)
     rig.world.faults.start("status_incident")
@@ -80,14 +80,14 @@ async def github(folder: Path) -> tuple[Rig, Status]:
 
 
 async def dark_standby(folder: Path) -> tuple[Rig, Status]:
-    """The API of the standby's cluster has not answered for 40 minutes."""
+    """The API of the standby's cluster has been unreachable for 40 minutes."""
     rig = await _settled(folder)
     rig.world.faults.start("api_unreachable", cluster=AWAY)
     return rig, await rig.run(2400.0)
 
 
 async def after_github(folder: Path) -> tuple[Rig, Status]:
-    """GitHub had a fault for some minutes. No fault is left, but that has not lasted yet."""
+    """GitHub had an outage of a few minutes, which has only just been resolved."""
     rig = await _settled(folder)
     rig.world.faults.start("github_errors", status=503)
     await rig.run(300.0)

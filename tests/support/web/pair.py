@@ -34,7 +34,7 @@ def make() -> tuple[bytes, bytes]:
 
 
 def write(folder: Path) -> tuple[Path, Path]:
-    """Both as files; a file that is there is replaced as a whole, as a mounted Secret's is."""
+    """Write both to files. An existing file is replaced atomically, as in a mounted Secret."""
     files = (folder / "tls.crt", folder / "tls.key")
     for file, data in zip(files, make(), strict=True):
         new = file.with_suffix(".new")

@@ -22,7 +22,7 @@ from monitor.web.publisher import Publisher
 
 
 class LastShown(SystemClock):
-    """The time at which the newest status was shown: on a slow machine it is no older when the browser asks."""
+    """A clock fixed at the time of the newest status, so that the status does not age on a slow machine."""
 
     def __init__(self) -> None:
         super().__init__()
