@@ -12,7 +12,7 @@ no runner is registered.
 from monitor.assess.matching import in_group, same_name
 from monitor.assess.view import MemberView
 from monitor.model.fleet import GateStrategy
-from monitor.model.flow import WINDOW, JobCounts, Tally
+from monitor.model.flow import WINDOW, JobCounts, Tally, at_limit
 from monitor.model.kubernetes import owners_of
 from monitor.model.signal import Path
 from monitor.model.text import count, span
@@ -29,6 +29,16 @@ def busy_runners(member: MemberView) -> int | None:
     else:
         started = member.gauges.running if member.gauges else None
     return None if started is None else max(0, started - member.held)
+
+
+def reached_limit(member: MemberView) -> bool:
+    """Return whether a member wants as many runners as ``maxRunners`` allows, which also holds between two jobs."""
+    limit = member.memory.max_runners
+    if not limit:
+        return False
+    if member.runner_sets is None:
+        return not member.shared and member.group_memory.working is not None and limit <= (busy_runners(member) or 0)
+    return at_limit(member.wanted, limit)
 
 
 def assigned_without_runners(member: MemberView) -> Evidence | None:

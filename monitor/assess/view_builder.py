@@ -11,7 +11,7 @@ from monitor.assess.github_memory import group_key
 from monitor.assess.listener_memory import newest_first
 from monitor.assess.matching import NOTHING_READ, GitHubIndex, Holder, Matched, Matches, belongs, group_of
 from monitor.assess.memory import NO_CLUSTER, NO_GROUP, NO_LISTENER, NO_MEMBER, NO_SCALE_SET, Memory
-from monitor.assess.runner_facts import busy_runners, serves
+from monitor.assess.runner_facts import reached_limit, serves
 from monitor.assess.view import ClusterView, GitHubView, ListenerView, MemberView, View
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateRef, Member, Pool
@@ -236,8 +236,8 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
     """Return the members without waiting jobs that may be another pool's backlog.
 
     GitHub does not report to which of several matching scale sets it has assigned a job. While jobs start in another
-    pool that may take it, or all runners there are busy, a queued job does not indicate a problem here. Otherwise an
-    idle pool would be reported as stalled whenever a pool with the same label is full.
+    pool that may take it, or that pool is at its limit, a queued job does not indicate a problem here. Otherwise an
+    idle pool would be reported as stalled whenever a pool with the same label is full (``test_fleet_kinds.py``).
     """
     if not any(member.queue and member.queue.contested for member in members):
         return members
@@ -246,7 +246,7 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
         name: JobRouting.of((pool for pool in fleet.pools.values() if pool.connection == name), labels)
         for name in fleet.connections
     }
-    at_work = {one.pool.name for one in members if one.gate is GateState.OPEN and (serves(one) or _all_busy(one))}
+    at_work = {one.pool.name for one in members if one.gate is GateState.OPEN and (serves(one) or reached_limit(one))}
 
     def settled(member: MemberView) -> MemberView:
         queue = member.queue
@@ -258,10 +258,6 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
         return replace(member, queue=own, competing_pools=others)
 
     return tuple(map(settled, members))
-
-
-def _all_busy(member: MemberView) -> bool:
-    return 0 < (member.memory.max_runners or 0) <= (busy_runners(member) or member.running)
 
 
 def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView], memory: Memory) -> dict[tuple[str, str], list[str]]:

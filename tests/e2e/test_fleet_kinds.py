@@ -166,3 +166,15 @@ async def test_reused_list_of_queued_jobs_does_not_make_them_look_pinned(tmp_pat
     codes = set()
     await rig.run(170.0, watch=lambda status: codes.update(finding.code for finding in status.assessment.findings))
     assert "JobsPinned" not in codes
+
+
+async def test_idle_pool_is_not_blamed_for_the_backlog_of_a_full_pool_with_the_same_label(site):
+    site.group("ci")
+    site.group("gpu", "api")
+    arc = site.world.add_cluster("north")
+    site.install(arc, "small", "ci", max_runners=2, scale_set_labels=("linux",))
+    site.install(arc, "gpu", "gpu", scale_set_labels=("linux",))
+    site.jobs("linux", every=30, lasts=3 * MINUTE)
+    site.wait(MINUTE)
+    assert set(await site.daemon(15 * MINUTE)) == {("AllBusy", "small@north")}
+    assert [incident.pools for incident in site.rig.status.records.incidents] == [("small",)]
