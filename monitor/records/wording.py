@@ -5,6 +5,7 @@
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from monitor.model import text
 from monitor.model.switch import IncidentEvent, SwitchKind
@@ -96,10 +97,24 @@ def policy_name(mode: str, serve: str) -> str:
     return f"{_MODES.get(mode, mode)}, {_SERVE.get(serve, serve)}"
 
 
+class VerdictEvent(NamedTuple):
+    """A change of health, as a history entry stores it: the subject's kind and name, and its new health."""
+
+    kind: str
+    name: str
+    health: str
+
+
+def verdict_event(what: str) -> VerdictEvent | None:
+    """Return the change of health in a history entry's ``what``; None for other entries."""
+    found = _VERDICT_EVENT.fullmatch(what)
+    return VerdictEvent(*found.groups()) if found else None
+
+
 def event_name(what: str) -> str:
     """Return the display name of a history entry's ``what``."""
-    if verdict := _VERDICT_EVENT.fullmatch(what):
-        return f"{_SUBJECTS[verdict[1]]}{verdict[2]} {health_name(verdict[3])}"
+    if verdict := verdict_event(what):
+        return f"{_SUBJECTS[verdict.kind]}{verdict.name} {health_name(verdict.health)}"
     kind, _, outcome = what.partition(" ")
     if kind in _SWITCH_KINDS:
         return f"{text.kind_name(kind)} {outcome_name(outcome)}".rstrip()

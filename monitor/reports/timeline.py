@@ -1,6 +1,5 @@
 """The course of an outage, from stored switches and history, and from the flight recording. Pure."""
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -13,11 +12,10 @@ from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, S
 from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
 from monitor.records.jobs import record_jobs
-from monitor.records.wording import outcome_name
+from monitor.records.wording import outcome_name, verdict_event
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.status.pools import pool_flow_doc
 
-_VERDICT = re.compile(r"(?:member .+@|cluster |pool |github |observer )(.+) (healthy|degraded|failed|blind)")
 _PROPOSED = "decided propose"
 
 
@@ -58,7 +56,7 @@ def oldest_first(history: Iterable[HistoryEntry]) -> list[HistoryEntry]:
 
 def is_verdict(entry: HistoryEntry) -> bool:
     """Return whether an entry says that a verdict has changed."""
-    return _VERDICT.fullmatch(entry.what) is not None
+    return verdict_event(entry.what) is not None
 
 
 def incident_around(switch: Intent, history: Iterable[HistoryEntry]) -> str:
@@ -100,8 +98,8 @@ def of_incident(incident: str, history: Iterable[HistoryEntry]) -> Iterator[Mile
 
 def _is_sign(entry: HistoryEntry) -> bool:
     """Return whether an entry shows that something is wrong."""
-    verdict = _VERDICT.fullmatch(entry.what)
-    return entry.what == "decided hold" or (verdict is not None and verdict[2] != "healthy")
+    verdict = verdict_event(entry.what)
+    return entry.what == "decided hold" or (verdict is not None and verdict.health != "healthy")
 
 
 def of_switch(switch: Intent, later: Iterable[Intent], history: Sequence[HistoryEntry]) -> Iterator[Milestone]:
@@ -124,9 +122,9 @@ def of_switch(switch: Intent, later: Iterable[Intent], history: Sequence[History
         for entry in oldest_first(history)
         if switch.created_at < entry.at <= end
         and concerns(entry, switch.pools)
-        and (found := _VERDICT.fullmatch(entry.what))
-        and found[1] in switch.source
-        and found[2] == "healthy"
+        and (found := verdict_event(entry.what))
+        and cluster_of(found.name) in switch.source
+        and found.health == "healthy"
     )
     if first := next(repaired, None):
         yield Milestone(first.at, Stage.REPAIR, f"{listed(switch.source)} recovered")
