@@ -23,6 +23,9 @@ pytestmark = pytest.mark.anyio
 QUICK = {"D1", "F1", "M1"}
 """The scenarios that `make test` plays."""
 
+IN_CI = {"K24", "K32"}
+"""Those that CI adds: a job pod that doesn't start, and jobs that only a closed member can run."""
+
 ASKED_AFTER = 7 * 60.0
 """Seconds after the last event of a scenario, if it lasts that long: jobs have then waited for longer than is usual."""
 
@@ -30,9 +33,11 @@ CAUSES = {"RunnersPending", "ControllerDown", "MaxRunnersZero", "ListenerNotStar
 """Findings that follow from one look at a cluster."""
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.slow) for name in sorted(library())]
-)
+def mark(name):
+    return () if name in QUICK else pytest.mark.full if name in IN_CI else pytest.mark.slow
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=mark(name)) for name in sorted(library())])
 async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_path):
     scenario = named(name)
     if scenario.expect.refused:

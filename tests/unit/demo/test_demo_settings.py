@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from monitor.config import parse
+from monitor.demo.daemon import accelerated
 from monitor.demo.environment import configuration
 from monitor.sim.build import build_world
 from monitor.sim.server import Places, write_files
@@ -20,3 +21,4 @@ def test_any_speed_makes_a_valid_configuration(speed: float, tmp_path: Path) -> 
     settings = parse(text, "config.yaml")
     assert set(settings.fleet.pools) == {"linux", "gpu"}
     assert settings.fleet.timing.poll == pytest.approx(15.0 / speed)
+    assert accelerated(settings, speed).connections["acme"].write_spacing == pytest.approx(1.0 / speed)

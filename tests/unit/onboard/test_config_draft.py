@@ -207,6 +207,11 @@ def test_names_that_would_clash_differ():
     assert fleet.pools["big-one"].members[0].scale_set == "big one"
 
 
+def test_pool_is_not_named_like_a_region():
+    found = FoundCluster("ci", "gke_shop_us-central1_ci", (scale_set("us-central1"),))
+    assert list(parse(draft([found]), "config.yaml").fleet.pools) == ["us-central1-runners"]
+
+
 def test_missing_information_is_marked():
     questions = re.findall(r"# \? (.*)", draft((cluster("eu", scale_set()),)))
     assert [one.split()[0] for one in questions] == ["Set", "List"]

@@ -85,6 +85,11 @@ def test_member_shows_its_job_flow(status, line) -> None:
     assert f"  {line}" in explanation(status, "linux-x64@east-1")
 
 
+@pytest.mark.parametrize(("status", "claimed"), [(samples.all_healthy(), True), (samples.suspect(), False)])
+def test_pool_is_called_healthy_only_if_no_cluster_is_suspect(status, claimed) -> None:
+    assert ("all clusters healthy" in explanation(status, "linux-x64")) is claimed
+
+
 def test_ruled_out_causes_are_named_and_failed_checks_come_first() -> None:
     output = explanation(samples.conflict(), "linux-x64@west-1")
     assert "Ruled out as the root cause: ListenerCrashLoop, StaleSession" in output
