@@ -56,7 +56,7 @@ def main() -> None:
         parser.error(f"no such benchmark: {', '.join(unknown)}; there are {', '.join(NAMES)}")
     if arguments.baseline and not (arguments.baseline / "monitor" / "__main__.py").is_file():
         parser.error(f"--baseline: {arguments.baseline} is not a checkout of arc-monitor")
-    # What has been started is ended by the blocks that started it, however we are told to stop.
+    # On any signal, unwind so that each block stops the processes that it started.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
     print(machine())

@@ -1,4 +1,4 @@
-"""A served fleet of simulated clusters that stands still: every poll of every client gets the same answers.
+"""Serve a frozen fleet of simulated clusters, so that every client gets the same responses.
 
 ``python -m benchmarks.fleet FOLDER WORKLOAD`` serves it on loopback, one port for each cluster, writes a kubeconfig
 for each into FOLDER, prints one line of JSON about what is served, and ends when its standard input does.
@@ -35,7 +35,7 @@ def runner_pods(workload: str) -> tuple[int, ...]:
 
 
 def build(workload: str) -> World:
-    """A settled world: every listener has its session, every runner is up and idle, and the clock stands still."""
+    """Return a frozen world in which every listener has its session and every runner is idle."""
     now = [time.time() - 120.0]
     world = World(lambda: now[0])
     for number, pods in enumerate(runner_pods(workload)):

@@ -28,11 +28,11 @@ WARM_UP, MEASURED = 150.0, 45.0
 QUICK_WARM_UP, QUICK_MEASURED = 45.0, 30.0
 HANGING = 0.3
 ORDER = (0.0, HANGING, HANGING, 0.0)
-"""The share that hangs, stretch by stretch: there and back, so that what changes with time falls on both alike."""
+"""Share of hanging clusters in each period; symmetric, so that drift affects both rows alike."""
 POLL = 15.0
 _CHECKOUT = Path(__file__).parent.parent
 _WORST = 240.0
-"""Seconds that the daemon is given to show itself."""
+"""Seconds to wait for the daemon's first status."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ async def run(*, quick: bool = False, size: int = 0, cycle: float = 0.0, baselin
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
     checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
-    # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs,.
+    # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs.
     results = [await _measure(checkout, clusters, cycle, warm_up, measured) for checkout in checkouts.values()]
     show(
         f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
@@ -185,7 +185,7 @@ async def _phase(page: int, ours: tuple[int, int], seconds: float) -> Phase:
 
 
 def _all(*pids: int) -> tuple[float, float]:
-    """Seconds of CPU that the whole machine has used, and that these processes and we have."""
+    """Return the CPU seconds of the whole machine, and of these processes together with this one."""
     return machine_cpu_seconds(), sum(map(cpu_seconds, (*pids, os.getpid())))
 
 

@@ -1,4 +1,4 @@
-"""A daemon that has looked at a large simulated fleet and serves what it saw; its clock stands still.
+"""Serve the status of a large simulated fleet from a daemon with a frozen clock.
 
 ``python -m benchmarks.large_status CLUSTERS POOLS`` prints one line of JSON (port, series, milliseconds of a rendering)
 and serves until its standard input ends.

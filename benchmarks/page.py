@@ -124,7 +124,7 @@ async def _share_of_a_core(server: Worker, about: dict[str, Any], pages: int, cy
 
 
 async def _page(port: int, ready: asyncio.Semaphore) -> None:
-    """What an open page does: listen for news, and fetch the document, packed."""
+    """Act as an open page: wait for events, and fetch the compressed document."""
     events, out = await asyncio.open_connection("127.0.0.1", port)
     out.write(b"GET /events HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
     try:

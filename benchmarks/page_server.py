@@ -1,4 +1,4 @@
-"""The web application over a sampled fleet of 100 clusters and 200 pools, rendered again when it is told to.
+"""The web application with a sample fleet of 100 clusters and 200 pools, rendered again on request.
 
 ``python -m benchmarks.page_server`` prints one line of JSON (port, process id, KiB of the document), then one for each
 line that it is sent: what a rendering took, and for how long it kept the event loop from turning.

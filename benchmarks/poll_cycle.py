@@ -63,7 +63,7 @@ async def _measure(workload: str, rounds: int) -> tuple[dict[str, Any], dict[str
         for name in _READERS[workload]:
             readers[name] = await stack.enter_async_context(worker("benchmarks.readers", name, str(Path(folder))))
             found[name].imported = (await readers[name].answer())["imported"]
-        # The first round opens connections and loads credentials; it is a warm-up for everybody.
+        # The first round is a warm-up: it opens connections and loads credentials.
         seen = {name: (await reader.go())["seen"] for name, reader in readers.items()}
         if any(each != seen[_OURS] for each in seen.values()) or seen[_OURS]["listeners"] != about["listeners"]:
             raise SystemExit(f"the clients did not see the same: {seen}, served: {about}")

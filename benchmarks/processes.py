@@ -1,4 +1,4 @@
-"""Processes that a benchmark starts: a line of JSON for each line that they are sent, and gone when the block ends."""
+"""Worker processes of a benchmark: they answer each line with a line of JSON, and end with their block."""
 
 import asyncio
 import json
@@ -35,7 +35,7 @@ class Worker:
         return answer
 
     async def go(self, order: str = "go") -> dict[str, Any]:
-        """Tell it to work once, or something else that it understands; its answer."""
+        """Send a command, by default to run one round, and return the answer."""
         if self._process.stdin is None:
             raise RuntimeError("the process has no input")
         self._process.stdin.write(f"{order}\n".encode())
@@ -56,7 +56,7 @@ async def worker(module: str, *arguments: str, within: float = 120.0) -> AsyncIt
 
 
 async def end(process: asyncio.subprocess.Process) -> None:
-    """End a process of ours, politely, then not: a worker ends with its input, the daemon when it is told to."""
+    """Stop a worker by closing its input, or the daemon by a signal; kill it after the grace period."""
     if process.returncode is not None:
         return
     if process.stdin is not None:

@@ -1,8 +1,8 @@
-"""The clients that are compared; each polls every cluster once when it is told to, in a process of its own.
+"""The compared clients; each runs in its own process and polls every cluster on request.
 
 ``python -m benchmarks.readers NAME FOLDER`` polls all kubeconfigs of FOLDER once for each line on its standard input
 and answers with a line of JSON: the CPU time of this process, the wall time, the peak of its memory, and how many
-listener pods, starts and custom resources it saw, so that nobody is faster by having seen less.
+listener pods, starts and custom resources it saw, so that no client wins by reading less.
 """
 
 import asyncio
@@ -79,12 +79,12 @@ def ours(kubeconfigs: Sequence[Path], stack: AsyncExitStack) -> Poll:
 
 
 def script(kubeconfigs: Sequence[Path], _: AsyncExitStack) -> Poll:
-    """The script that a user would write: list what lies in ARC's two namespaces, cluster after cluster."""
+    """Return the script that a user would write: list ARC's two namespaces, cluster after cluster."""
     return _typed(kubeconfigs, narrow=False)
 
 
 def narrow_script(kubeconfigs: Sequence[Path], _: AsyncExitStack) -> Poll:
-    """The same script by an author who knows the selectors: it asks for exactly what arc-monitor asks for."""
+    """Return the same script with selectors, so that it requests exactly what arc-monitor does."""
     return _typed(kubeconfigs, narrow=True)
 
 

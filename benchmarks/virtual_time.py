@@ -1,6 +1,6 @@
-"""Simulated time for concurrent code: whoever sleeps or waits for a slow answer does so beside the others.
+"""Simulated time for concurrent code, in which waits overlap as they do in real time.
 
-An event loop whose clock jumps to the next timer as soon as nobody has anything left to do. CPU takes no time in it.
+An event loop whose clock jumps to the next timer as soon as no task is ready. CPU takes no time in it.
 """
 
 import asyncio
@@ -52,7 +52,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
 
 class VirtualClock(SimClock):
-    """The loop's time as a ``Clock`` and as a world's clock; the world goes on whenever it is asked."""
+    """The loop's time as a ``Clock`` and as a world's clock; the world advances with each request."""
 
     def __init__(self, loop: VirtualLoop) -> None:
         super().__init__()
@@ -67,5 +67,5 @@ class VirtualClock(SimClock):
         return self._now + self._loop.elapsed
 
     async def sleep(self, seconds: float) -> None:
-        """Wait in the loop's time, beside everybody else who does."""
+        """Sleep in the loop's time, concurrently with other tasks."""
         await asyncio.sleep(seconds)

@@ -162,7 +162,7 @@ def _plan(found: Found, chosen: Sequence[RunDecision]) -> str:
             "is cancelled and not re-run. A newer run has superseded it and is waiting for it."
             if run.rescue.superseded
             else "is re-run. Its event is allowed, no other job is active, no newer run replaces it, and an open"
-            " cluster fits."
+            " cluster can run its jobs."
         )
         lines += [f"  {run.rescue} {why}", *(f"    POST {path}" for path in _calls(run))]
     for run in found.runs:

@@ -50,7 +50,7 @@ STORE_RETRY = 60.0
 """Seconds to wait after the store had no room for a switch; smaller writes may succeed in the meantime."""
 
 EARLIER_WITHIN = 900.0
-"""Seconds after which a failing store is no longer asked for what was learned, and that may be replaced."""
+"""Seconds for which a failed read of the learned data is retried; after that, the data may be overwritten."""
 
 SLOW_WRITES = 3
 """Number of recent slow writes, of the last dozen, after which the store is called slow."""
@@ -146,7 +146,7 @@ class Cycle:
 
     @property
     def resumed(self) -> bool:
-        """Return whether what an earlier process has learned has been read, so that it may be replaced."""
+        """Return whether the learned data of an earlier process was read, so that it may be overwritten."""
         return self._earlier is not None
 
     @property
@@ -406,7 +406,7 @@ class Cycle:
         self._store_health = _Store(False, str(error), max(until, self._store_health.until))
 
     def _store_pace(self) -> float:
-        """Return how long several of the last writes took, in seconds; 0.0 if they were quick, for short recordings."""
+        """Return the duration in seconds of the recent slow writes; 0.0 if there are few, to keep recordings small."""
         lasting = sorted(self._store_writes, reverse=True)[:SLOW_WRITES]
         found = round(lasting[-1], 1) if len(lasting) == SLOW_WRITES else 0.0
         return found if found >= _NOTICEABLE else 0.0

@@ -51,7 +51,7 @@ STALE_AFTER = 60.0
 """Age in seconds from which a cycle's results are not used."""
 
 NOT_FOUND = "job not found, or the daemon has no access to it"
-"""One text for both, so that the answer does not show which repositories exist."""
+"""The same text for a missing and a forbidden job, so that it does not reveal which repositories exist."""
 
 
 class Allowance:

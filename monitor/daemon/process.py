@@ -62,7 +62,7 @@ async def give_back() -> None:
 
 
 async def without_collection(work: Callable[[], Awaitable[None]]) -> None:
-    """Run a cycle without garbage collections, which would only find its new results; not for long if it waits."""
+    """Run a cycle with the garbage collector paused, for at most ``_LONGEST_PAUSE``: its objects are all in use."""
     gc.disable()
     timer = asyncio.get_running_loop().call_later(_LONGEST_PAUSE, gc.enable)
     try:
@@ -282,7 +282,7 @@ def _listen(reading: ConfigReloader) -> asyncio.Event:
 
 
 async def _wait_for_stop(stop: asyncio.Event) -> bool:
-    """Wait for the event or until the wall clock is set back by far; return True only for the latter."""
+    """Wait for the event or for a large backward step of the wall clock; return True for the latter."""
     offset = wall_offset()
     while not stop.is_set():
         with contextlib.suppress(TimeoutError):

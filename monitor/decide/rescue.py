@@ -27,8 +27,6 @@ MOST_TRIES = 3
 RETRY_AFTER = 90.0
 """Seconds before the second try; twice as long before the third."""
 
-"""Where the command begins in a run's stored result; older versions wrote the second form."""
-
 LISTED = frozenset({StrandingState.YES, StrandingState.PROBABLY, StrandingState.LOST, StrandingState.ENDED})
 """States of the jobs that count as stranded."""
 

@@ -32,7 +32,7 @@ class _Item(NamedTuple):
 
 
 class Checklist:
-    """Keeps the items of subjects that can't be judged, so that "can't tell" does not tick them off."""
+    """Keeps the items of subjects without data, so that missing data does not resolve them."""
 
     def __init__(self) -> None:
         self._items: dict[tuple[str, Subject], _Item] = {}

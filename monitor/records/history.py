@@ -268,7 +268,7 @@ def with_gap(last_day: Mapping[str, Sequence[Stretch]], stored_at: float, now: f
 
 
 def read_back(document: bytes, now: float) -> EarlierStatus:
-    """Return what a compressed status document says, which may be another process's; nothing if it can't be read."""
+    """Return the learned data in a compressed status document of any process; nothing if it is unreadable."""
     found = _unpacked(document, _decoder)
     if found is None:
         return EarlierStatus()

@@ -32,7 +32,7 @@ SAME_ONSET = 300.0
 """Seconds within which problems in one cluster must begin to be one outage, while their causes have different names."""
 
 URGENT_AFTER = 20.0
-"""Seconds for which a person must be needed. A standby may be unready for a single reading."""
+"""Seconds for which an operator must be needed before a page. A standby may be unready for a single reading."""
 
 UNWATCHED = 3600.0
 """Seconds without a running daemon after which jobs that were queued since belong to a new incident."""
@@ -106,7 +106,7 @@ class IncidentTracker:
             incident = JobIncident(
                 new_id, IncidentState.ONGOING, harm.since, now, now, (), (), harm.clusters, harm.cause
             )
-        # Jobs wait for a while before that is an incident.
+        # An incident opens only after jobs have waited for a while.
         waited = sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting)
         self._open[incident.id] = replace(
             incident,

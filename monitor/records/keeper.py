@@ -118,7 +118,7 @@ class Keeper:
         self._since, self._slot = self._at, {}
 
     async def _read(self, status: Status) -> None:
-        """Read what other processes have stored: once, and a follower's incidents again and again."""
+        """Read what other processes have stored: once, except that a follower rereads the incidents."""
         now = status.at
         stale = self._read_at is None or (now - self._read_at >= FOLLOW_EVERY if status.follows else self._followed)
         if now < self._retry_at or (self._has_trends and not stale):

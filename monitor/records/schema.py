@@ -1,10 +1,10 @@
-"""Documents of incidents, the checklist, time series and the review. The rules of ``document.schema`` apply."""
+"""Documents of incidents, the checklist, time series and the review. The rules of ``status.schema`` apply."""
 
 from msgspec import Struct
 
 
 class ImpactDoc(Struct, frozen=True):
-    """What an incident did to jobs. All numbers are lower bounds; ``sentence`` says them.
+    """What an incident did to jobs. All numbers are lower bounds; ``sentence`` summarises them.
 
     ``jobs_delayed`` were queued for over a minute.
     ``jobs_lost`` failed in the affected scale sets or lost their runners; null if that is unknown. ``queued`` jobs wait

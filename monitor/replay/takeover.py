@@ -370,7 +370,7 @@ def _active_active_takeover(present: Present, pool: Pool, state: PoolState) -> T
 def _runs(assessment: Assessment, member: Member) -> bool:
     """Return whether an open member would run the jobs of another one, as far as is known.
 
-    A runner that was requested a moment ago is no doubt: GitHub gives it the jobs in any case.
+    A runner that was only just requested does not count against it: GitHub assigns it jobs in any case.
     """
     healthy = assessment.member(member.name).seen in ABLE and assessment.gates.get(member.name) is GateState.OPEN
     return healthy and hindrance(assessment.readiness.get(member.name), certain=True) is None
@@ -427,7 +427,7 @@ def _only(values: Mapping[str, T], names: Iterable[str]) -> dict[str, T]:
 
 
 def _settled(decision: Decision) -> bool:
-    """Return whether a decision is what further readings do not change."""
+    """Return whether further readings would leave a decision unchanged."""
     if decision.kind is DecisionKind.SWITCH:
         return True
     codes = {block.code for block in decision.blocks}

@@ -60,7 +60,7 @@ def code(words: str) -> str:
 
 
 def remarked(words: str) -> str:
-    """Return foreign text in which commands stand in backticks."""
+    """Return escaped foreign text, keeping the commands in backticks as code."""
     parts = _CODE_SPAN.split(plain(words))
     return "".join(f"`{code(part)}`" if number % 2 else _spaced(part) for number, part in enumerate(parts))
 
@@ -142,7 +142,7 @@ def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
 
 
 def _moved(intent: Intent) -> bool:
-    """Return whether the switch opened a target that did not serve before; a failback shuts it again."""
+    """Return whether the switch opened a target that did not serve before; a failback closes it again."""
     before = {cluster for state in intent.states for cluster in state.active}
     return bool(intent.source) and not {*intent.target} <= before
 
@@ -451,7 +451,7 @@ def _before(intent: Intent) -> str:
 
 
 def _of(intent: Intent, history: Sequence[HistoryEntry]) -> list[HistoryEntry]:
-    """Return what operators and arc-monitor did for its pools during a switch; verdicts and decisions are no acts."""
+    """Return the actions of operators and arc-monitor during a switch, without verdicts and decisions."""
     end = float("inf") if intent.finished_at is None else intent.finished_at
     return [
         entry

@@ -1,7 +1,7 @@
 """Actions that an operator can confirm in a browser: which commands those are, and signed links to them.
 
 A link is for one command in one situation, and valid for ``VALID_FOR`` seconds or until its proposal expires. Its id
-names the request that comes of it, so the store refuses a second one. The key is derived from the tokens of the status
+names the resulting request, so the store refuses a second one. The key is derived from the tokens of the status
 page, which all replicas share.
 """
 
@@ -221,7 +221,7 @@ class Links:
             return ""
         try:
             return f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise, action.expires_at)}"
-        except MonitorError:  # the page refuses its readers for the same reason, and logs it
+        except MonitorError:  # the page rejects requests for the same reason, and logs it
             return ""
 
 

@@ -227,7 +227,7 @@ def _members(status: Status) -> HeadlineDoc | None:
         return None
     fenced = any(status.pools[one.pool.name].fences for one in failed)
     if not fenced and not any(one.verdict.finding for one in failed):
-        return None  # standbys whose problem is over are reported as recovering
+        return None  # standbys whose problem is resolved are reported as recovering
     return _left(status, failed)
 
 
@@ -440,7 +440,7 @@ def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
 
 
 def _awaiting_recovery(status: Status, unhealthy: Sequence[Verdict]) -> HeadlineDoc:
-    """Return the headline for subjects whose fault is over, but not for long enough to count as healthy."""
+    """Return the headline for subjects that have recovered, but not for long enough to count as healthy."""
     subjects = [verdict.subject for verdict in unhealthy]
     clusters = _distinct(cluster_of(one.name) for one in subjects if one.kind is not SubjectKind.POOL)
     places = clusters or [one.name for one in subjects]

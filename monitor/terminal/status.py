@@ -36,7 +36,7 @@ _SMALL = 8
 _CHORES = 4
 _LOWEST = 24
 _WIDEST = 500
-"""Columns beyond which the output is no screen but a pipe, in which ``grep`` should find every pool."""
+"""Width beyond which the output is assumed to be a pipe, in which ``grep`` should find every pool."""
 _FORECASTS = 3
 """Maximum number of distinct failure forecasts below the short table."""
 _FEW = 3

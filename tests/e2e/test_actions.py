@@ -1,4 +1,4 @@
-"""An outage that ends from a phone: from the link in a notification to jobs that run again."""
+"""An outage that is resolved from a phone, from the link in a notification to running jobs."""
 
 from pathlib import Path
 

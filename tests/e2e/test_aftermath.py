@@ -1,4 +1,4 @@
-"""A switch keeps the list of the jobs that it left stranded, and says when that is not known."""
+"""A switch lists the jobs that it stranded, or reports that they are unknown."""
 
 from pathlib import Path
 
@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 async def left(folder: Path, until=None) -> Rig:
-    """A rig whose home could start no runner and was left for it."""
+    """Return a rig that has failed over because its active cluster could start no runner."""
     rig = Rig(folder, changes={"automation": {"rescue_repositories": ["*"]}})
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -1,4 +1,4 @@
-"""The whole daemon on each release of ARC, with the very objects that its charts make."""
+"""The whole daemon on each release of ARC, with the objects that its charts create."""
 
 from pathlib import Path
 
@@ -89,7 +89,7 @@ async def test_crashing_runners_are_detected_at_low_traffic(tmp_path: Path) -> N
 
 
 async def test_long_jobs_are_healthy_when_arc_reports_no_runner_counts(tmp_path: Path) -> None:
-    """ARC 0.15.0 took the counts out of its statuses: nothing there says that the runners are at work."""
+    """ARC 0.15.0 removed the counts from its statuses, so they don't show that runners are busy."""
     rig = Rig(tmp_path, interval=400.0, duration=7200.0, options={"arc_version": "0.15.0"})
     await rig.run(800.0)
     assert (rig.codes(), rig.serving()) == (set(), {HOME})

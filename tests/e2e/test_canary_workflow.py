@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 class WithWorkflow(Rig):
-    """Its pool names a canary workflow; no user's job comes."""
+    """A pool with a canary workflow and no other jobs."""
 
     def document(self) -> dict[str, object]:
         config = json.loads(json.dumps(super().document()))
@@ -38,7 +38,7 @@ async def test_idle_pool_is_verified_by_one_canary_run(tmp_path: Path) -> None:
     assert url.endswith(f"/acme/canary/actions/runs/{runs[0].run_id}")
     assert [step.canary_run for step in switch_doc(switch).steps] == ["", "", url]
     assert f"Canary run: <{url}>" in incident(switch)
-    await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # no drill before every member is held well
+    await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # a drill needs every member to be healthy
     drill = await ask(rig, Verb.DRILL, "linux")
     assert drill.code == "ok", drill.answer
     assert [one.group_name for one in rig.world.jobs.all()][-1] == f"arc-{HOME}"

@@ -1,4 +1,4 @@
-"""Drains, pauses and cool-downs last as long as they should, whatever the clocks of the machines say."""
+"""Drains, pauses and cool-downs last as configured, even if the machines' clocks differ."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -41,7 +41,7 @@ def restart(rig: Rig, clock_error: float) -> None:
 
 
 async def drain(rig: Rig, seconds: float, *, sender_off: float = 0.0) -> float:
-    """Drain the region that serves; returns when the drain has to end."""
+    """Drain the active region, and return when the drain must end."""
     sent, began = rig.clock.now() + sender_off, rig.clock.now()
     arguments = {"reason": "upgrade", "until": str(sent + seconds), "force": "true"}
     await rig.store.submit(Request("r-1", Verb.DRAIN, "ann", sent, f"linux@{HOME}", arguments))

@@ -1,4 +1,4 @@
-"""Outages in which page, pager and report once told different stories. The whole daemon runs in simulated time."""
+"""Status page, alerts and reports agree during outages. The whole daemon runs in simulated time."""
 
 from pathlib import Path
 

@@ -34,7 +34,7 @@ async def test_killed_at_any_request_of_a_switch_the_next_process_finishes_it(tm
 
 
 async def dies(rig: Rig, target: str, number: int, *, lands: bool) -> bool:
-    """Ask for a switchover, and let the process die with its ``number``-th request; False where it makes fewer."""
+    """Request a switchover and crash at its ``number``-th request; return False if it makes fewer."""
     await rig.look()
     name = await submit(rig, Verb.SWITCHOVER, "linux", to=target)
     rig.proxy.last, rig.proxy.lands = number, lands
@@ -54,7 +54,7 @@ async def dies(rig: Rig, target: str, number: int, *, lands: bool) -> bool:
 
 
 async def goes_on(rig: Rig, target: str, number: int) -> None:
-    """Start the next process; it ends the switch, the ``number``-th of all, as the one before would have."""
+    """Start the next process, and assert that it completes the ``number``-th switch."""
     rig.crash()
 
     def over(status: Status) -> bool:

@@ -23,7 +23,7 @@ def rig(request: pytest.FixtureRequest, tmp_path: Path) -> GateRig:
     return kind(tmp_path)
 
 
-async def test_at_rest_nothing_is_found_and_nothing_is_written(rig: GateRig) -> None:
+async def test_healthy_fleet_has_no_findings_and_no_writes(rig: GateRig) -> None:
     await rig.run(SETTLED)
     assert rig.codes() == set(), rig.describe()
     assert rig.serving() == {HOME}
@@ -149,7 +149,7 @@ async def test_scale_set_deleted_at_github_triggers_failover(tmp_path: Path, *, 
     assert rig.serving() == {AWAY}
 
 
-async def test_a_scale_set_in_a_third_group_is_not_taken_for_a_deleted_one(tmp_path: Path) -> None:
+async def test_scale_set_in_a_third_group_is_not_mistaken_for_a_deleted_one(tmp_path: Path) -> None:
     """It still gets jobs there, so that not even a forced failover opens another one beside it."""
     rig = MovingRig(tmp_path)
     await rig.run(SETTLED)

@@ -1,4 +1,4 @@
-"""A job that waits for an approval is no user who misses a runner."""
+"""A job that waits for an approval does not count as waiting for a runner."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The commands that an incident report ends with are taken by the daemon that the switch was made by."""
+"""The daemon accepts the commands at the end of an incident report."""
 
 import re
 from pathlib import Path

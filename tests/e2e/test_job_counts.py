@@ -1,4 +1,4 @@
-"""How a pool's jobs run, from each source, and what a later process knows of it."""
+"""Job counts of a pool from each source, also after a restart."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What the Kubernetes path alone can see, through the whole daemon."""
+"""What the whole daemon detects from Kubernetes alone."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -40,7 +40,7 @@ async def test_a_forbidden_watch_is_reported_with_the_missing_rule(tmp_path: Pat
     rig = Rig(tmp_path)
     await rig.run(120.0)
     rig.world.faults.start("api_forbidden", cluster=HOME, resource="watch pods")
-    # Fifteen seconds pass before these listeners give up, so that only who goes on looking hears them.
+    # These listeners exit after 15 seconds, so only a continued watch sees their last log line.
     rig.world.faults.start("egress_lost", cluster=HOME)
     status = await rig.run(300.0, rig.found("ClusterAccessDenied"))
     assert any("no RBAC permission to watch pods" in text for text in evidence(status, "ClusterAccessDenied"))

@@ -1,4 +1,4 @@
-"""What the daemon exists for, in one story: a conflict is found, a half-dead region is left, and served again later."""
+"""The main use case: a session conflict is found, a degraded region fails over, and then fails back."""
 
 from itertools import groupby
 from pathlib import Path
@@ -15,11 +15,11 @@ pytestmark = pytest.mark.anyio
 
 
 def started(rig: Rig, cluster: str, since: float) -> int:
-    """How many jobs have started in a cluster since then: GitHub's truth."""
+    """Return how many jobs GitHub has seen start in a cluster since then."""
     return sum(job.cluster == cluster and (job.started_at or 0.0) > since for job in rig.world.jobs.all())
 
 
-async def test_the_main_story(tmp_path: Path) -> None:
+async def test_conflict_is_found_then_the_region_fails_over_and_back(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     assert (rig.codes(), rig.serving()) == (set(), {HOME}), rig.describe()

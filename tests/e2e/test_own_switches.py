@@ -1,4 +1,4 @@
-"""Switches are judged like any other state: one whose target fails is followed by the next as fast as any failover."""
+"""If the target of a switch fails, the next failover is as fast as any other."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The cheap parts of a simulated daemon answer, fail and decide as those of a running one."""
+"""The fast substitutes in a simulated daemon respond, fail and decide like the real components."""
 
 from pathlib import Path
 from typing import Any

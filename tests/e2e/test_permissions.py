@@ -1,4 +1,4 @@
-"""GitHub's permissions: each way of use works with exactly what the table names, and needs each of it."""
+"""Each use works with exactly the documented GitHub permissions, and needs all of them."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -23,7 +23,7 @@ TOKEN = "github_pat_exactly_as_much_as_is_needed"
 
 @dataclass
 class GroupRig(GateRig):
-    """``runner-group-access``, with what the world comes with."""
+    """A rig with ``runner-group-access`` and the default world."""
 
     def pool(self) -> Mapping[str, object]:
         return {"canary_repositories": ["acme/canary"]}
@@ -36,10 +36,10 @@ class GroupRig(GateRig):
 
 @dataclass(frozen=True)
 class Case:
-    """A way of use.
+    """One use of the daemon.
 
     Attributes:
-        rig: what the gates are.
+        rig: selects the gate strategy.
         mode: of the pool.
     """
 
@@ -47,7 +47,7 @@ class Case:
     mode: str = "auto"
 
     def set_up(self, folder: Path, *, app: bool) -> GateRig:
-        """A rig that signs in by an App or by a fine-grained token, which are given all that they need."""
+        """Return a rig with an App or a fine-grained token that has all required permissions."""
         made = self.rig(folder, changes={"defaults": {"mode": self.mode}})
         if app:
             (folder / "app.pem").write_bytes(KEY)
@@ -79,7 +79,7 @@ class Case:
 
 
 def give(rig: GateRig, permissions: dict[str, str]) -> None:
-    """Let the token, and the installation, have these permissions and no others."""
+    """Give the token and the installation exactly these permissions."""
     rig.world.github.add_token(TOKEN, permissions)
     rig.world.github.app_permissions = permissions
 
@@ -110,7 +110,7 @@ async def test_documented_permissions_are_sufficient(name: str, app: bool, tmp_p
 
 
 def lessened() -> list[tuple[str, bool, str, str]]:
-    """Every permission of every case, taken away; and those to write, made to read alone."""
+    """Return each case with one permission removed, or reduced from write to read."""
     found = []
     for name, case in CASES.items():
         # GitHub gives 'metadata' with every permission to a repository: it can't be taken away.

@@ -1,4 +1,4 @@
-"""A new configuration in a daemon that runs: nothing that was seen, held or begun is lost, and nothing is moved."""
+"""A configuration reload keeps observations, verdicts and running switches, and moves nothing."""
 
 import json
 import random
@@ -26,7 +26,7 @@ pytestmark = pytest.mark.anyio
 
 
 def configure(rig: Rig, **changes: Any) -> None:
-    """Ask for the rig's configuration with other sections, as a reading of the file does."""
+    """Apply the rig's configuration with changed sections, as a reload does."""
     rig.changes = {**rig.changes, **changes}
     rig.settings = parse(json.dumps(rig.document()), str(rig.folder / "config.yaml"))
     rig.daemon.apply_settings(rig.settings)
@@ -71,7 +71,7 @@ async def test_confirmation_continues_across_a_reload(tmp_path: Path) -> None:
     assert (switch.source, switch.target) == ((HOME,), (AWAY,))
 
 
-async def test_a_pool_and_its_clusters_come_and_go(tmp_path: Path) -> None:
+async def test_pool_and_its_clusters_can_be_added_and_removed(tmp_path: Path) -> None:
     rig = await settled(tmp_path, pools=("linux", "gpu"))
     ours = lists(rig)
     epochs = {name: state.epoch for name, state in (await rig.store.pools()).items()}
@@ -182,7 +182,7 @@ async def test_poll_of_a_removed_target_is_discarded(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("seed", range(3))
 async def test_no_sequence_of_reloads_triggers_a_switch(tmp_path: Path, seed: int) -> None:
-    """S22: a new configuration changes nothing that is desired."""
+    """S22: a new configuration does not change the desired state."""
     dice = random.Random(seed)  # noqa: S311 - a course to repeat
     rig = await settled(tmp_path, pools=("linux", "gpu"))
     ours, desired = lists(rig), dict(await rig.store.pools())

@@ -1,4 +1,4 @@
-"""The flight recording of a real failover, walked again: the same policy decides the same, another one differs."""
+"""Replay of a recorded failover: the same policy makes the same decisions, and another one doesn't."""
 
 import asyncio
 from collections.abc import Iterable
@@ -24,7 +24,7 @@ Flight = tuple[Rig, list[Status]]
 
 
 async def half_dead(rig: Rig) -> list[Status]:
-    """Let the region that serves start no runners any more, and the daemon record it; every status that was seen."""
+    """Record an outage of the active region's runners, and return every status."""
     statuses: list[Status] = []
     await rig.run(300.0, watch=statuses.append)
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -35,7 +35,7 @@ async def half_dead(rig: Rig) -> list[Status]:
 
 @pytest.fixture(scope="module")
 def flown(tmp_path_factory: pytest.TempPathFactory) -> Flight:
-    """A daemon that has recorded a half-dead region, the failover away from it, and the quiet after."""
+    """Return a daemon that has recorded a degraded region, its failover, and the time after."""
     rig = Rig(tmp_path_factory.mktemp("flown"), recorded=True)
     statuses = asyncio.run(half_dead(rig))
     assert [intent.outcome for intent in rig.switches()] == ["done"], rig.describe()
@@ -47,9 +47,9 @@ def gist(decision: Decision) -> tuple[object, ...]:
 
 
 def test_recording_matches_the_observations(flown: Flight) -> None:
-    """Every observation comes back whole; only response times are left out."""
+    """Every observation is restored, except for response times."""
     rig, statuses = flown
-    # While a switch gets on, cycles follow each other at once; a watch is shown the last of them.
+    # While a switch makes progress, cycles run back to back, and only the last one is observed.
     newest = {frame.at: frame for frame in frames(rig.settings.recording.path)}
     assert {status.at for status in statuses} <= newest.keys()
     recorded = [newest[status.at] for status in statuses]

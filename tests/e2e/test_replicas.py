@@ -148,7 +148,7 @@ async def test_a_leader_cut_off_from_the_store_stops_before_another_begins(tmp_p
     theirs = [when for when, name, _ in replicas.writes if name != leader.name]
     assert max(mine, default=0.0) < min(theirs, default=float("inf"))
     assert all(when <= at + LEASE for when in mine)
-    # Back in touch, it follows: two replicas, one leader.
+    # After reconnecting, it becomes a follower.
     leader.management.away = False
     await replicas.run(30)
     assert not leader.leads

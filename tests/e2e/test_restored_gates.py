@@ -123,7 +123,7 @@ async def test_commands_start_from_the_gates_as_they_are(tmp_path, verb, target,
     assert (await rig.ask(Verb.SWITCHOVER, to=AWAY)).code == "nothing-to-do"
 
 
-async def test_switchover_to_the_active_cluster_closes_a_standby_that_others_opened(tmp_path):
+async def test_switchover_to_the_active_cluster_closes_an_externally_opened_standby(tmp_path):
     rig = await moved(tmp_path, fault="", verb=Verb.SWITCHOVER)
     rig.apply(HOME)
     await rig.run(60)

@@ -42,7 +42,7 @@ async def test_expiring_version_warns_and_blocks_failover_to_the_same_version(
 
 
 async def test_version_is_rechecked_when_it_expires_without_notice(tmp_path: Path) -> None:
-    """GitHub had said that the version has no end, and says so no longer once ARC has marked the scale set."""
+    """GitHub reports no end date for the version until ARC has marked the scale set."""
     rig = Rig(tmp_path, options={"url": GITHUB_COM})
     await rig.run(SETTLED)
     rig.world.faults.start("runner_version_ended", version=VERSION)

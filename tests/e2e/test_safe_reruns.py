@@ -214,7 +214,7 @@ async def test_refused_cancellation_is_quoted_and_leaves_no_debt(tmp_path, statu
 
 
 @pytest.mark.parametrize("meanwhile", ["pause", "failback", "restart"])
-async def test_cancelled_run_is_rerun_whatever_comes_between(tmp_path, meanwhile):
+async def test_cancelled_run_is_rerun_despite_interruptions(tmp_path, meanwhile):
     site = await Site(tmp_path).start()
     site.faults.start("run_writes_fail", action="rerun", status=502)
     job = await site.until_cancelled()

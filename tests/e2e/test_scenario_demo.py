@@ -1,4 +1,4 @@
-"""``arc-monitor demo`` with scenarios, as a person runs it: real processes, real sockets, a real clock."""
+"""``arc-monitor demo`` with scenarios, using real processes, sockets and time."""
 
 import asyncio
 import os

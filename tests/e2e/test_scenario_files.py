@@ -1,4 +1,4 @@
-"""Every scenario file is judged correctly by the whole daemon, in simulated time; the files cover what they have to."""
+"""The whole daemon passes every scenario file in simulated time, and the files cover the catalogue."""
 
 from pathlib import Path
 
@@ -32,7 +32,7 @@ TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "K2", "K14", "M3", 
 @pytest.mark.parametrize(
     "name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in sorted(library())]
 )
-async def test_scenario(name: str, tmp_path: Path) -> None:
+async def test_scenario_meets_its_expectations_and_passes_both_judges(name: str, tmp_path: Path) -> None:
     scenario = named(name)
     if scenario.expect.refused:
         with pytest.raises(ConfigError, match=scenario.expect.refused):
@@ -74,7 +74,7 @@ def test_every_finding_is_expected_by_a_file_or_has_a_reason() -> None:
     assert {rule.code for rule in RULES} - expected == set(NOT_PLAYED)
 
 
-def test_an_id_is_the_beginning_of_its_file_name_and_no_two_files_have_one() -> None:
+def test_ids_are_unique_and_start_their_file_names() -> None:
     files = list(next(iter(library().values())).parent.parent.rglob("*.yaml"))
     assert len(files) == len(library())
     assert all(named(name).id == name for name in library())
@@ -94,14 +94,14 @@ def test_every_file_has_a_one_sentence_reason_and_sources() -> None:
         assert one.sources, name
 
 
-async def test_a_scenario_that_expects_what_does_not_happen_fails(tmp_path: Path) -> None:
+async def test_scenario_fails_if_an_expected_event_is_missing(tmp_path: Path) -> None:
     text = library()["F11"].read_text().replace("expect:\n", "expect:\n  switches:\n" + "    - " + SWITCH)
     text = text.replace("  write: true\n", "").replace("lasts: 30m", "lasts: 2m")
     wrong, _ = await play(read(written(tmp_path, text)), tmp_path)
     assert wrong == ["expected but not seen: failover"]
 
 
-async def test_a_scenario_in_which_happens_what_must_not_fails(tmp_path: Path) -> None:
+async def test_scenario_fails_if_a_forbidden_event_happens(tmp_path: Path) -> None:
     text = library()["D1"].read_text()
     head, _, tail = text.partition("expect:")
     codes = tail.partition("never:")[2].replace("[GitHubUnwell, StandbyNotReady]", "[RunnersPending]")
@@ -188,7 +188,7 @@ def test_a_bad_file_gets_one_clear_line(tmp_path: Path, old: str, new: str, expe
     assert "\n" not in str(caught.value)
 
 
-def test_a_good_file_is_read_and_what_is_no_scenario_is_named(tmp_path: Path) -> None:
+def test_valid_file_is_read_and_an_unknown_scenario_is_reported(tmp_path: Path) -> None:
     assert named(str(written(tmp_path, GOOD))).id == "X1"
     assert named("d1").id == "D1"
     with pytest.raises(BadScenario, match="unknown scenario Z9"):

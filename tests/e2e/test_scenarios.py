@@ -8,30 +8,12 @@ from pathlib import Path
 import pytest
 from support.e2e.rig import AWAY, HOME, SETTLED, START, Rig
 
-from monitor.model.status import Status
-from monitor.model.verdict import BlockCode
-
 pytestmark = pytest.mark.anyio
 LONG_ENOUGH = 900.0
 LISTENER = {"scale_set": "linux"}
 
 
 TWO_POLLS = 35.0
-
-
-class Watch:
-    """Notes when each finding was first seen, and every block that kept a wanted switch from beginning."""
-
-    def __init__(self, rig: Rig) -> None:
-        self.since = rig.clock.now()
-        self.first: dict[str, float] = {}
-        self.blocks: set[BlockCode] = set()
-
-    def __call__(self, status: Status) -> None:
-        for finding in status.assessment.findings:
-            self.first.setdefault(finding.code, status.at - self.since)
-        for decision in status.decisions.values():
-            self.blocks |= {block.code for block in decision.blocks}
 
 
 async def test_failover_opens_the_target_before_closing_the_source(tmp_path: Path) -> None:
@@ -69,6 +51,6 @@ async def test_fenced_failed_member_is_not_reported_healthy_after_a_restart(tmp_
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(LONG_ENOUGH, lambda status: rig.serving() == {AWAY} and not status.running)
     rig.crash()
-    watch = Watch(rig)
-    await rig.run(600, watch=watch)
-    assert "ReturnedMember" not in watch.first, rig.describe()
+    codes = set()
+    await rig.run(600, watch=lambda status: codes.update(finding.code for finding in status.assessment.findings))
+    assert "ReturnedMember" not in codes, rig.describe()

@@ -64,7 +64,7 @@ async def test_a_job_that_fails_is_logged_and_runs_again(capfd: pytest.CaptureFi
     assert "broken on purpose" in printed.out + printed.err
 
 
-async def test_a_job_that_is_cut_short_at_the_end_has_not_failed() -> None:
+async def test_job_cancelled_at_shutdown_does_not_count_as_failed() -> None:
     began, ended = asyncio.Event(), asyncio.Event()
 
     async def hang() -> None:
@@ -83,13 +83,13 @@ async def test_a_job_that_is_cut_short_at_the_end_has_not_failed() -> None:
             schedule.stop()
             schedule.close()
             await ended.wait()
-        for _ in range(10):  # the scheduler hears of it in a later turn of the loop
+        for _ in range(10):  # the scheduler is notified in a later turn of the loop
             await asyncio.sleep(0)
     assert logged == []
 
 
 async def test_jobs_go_on_after_the_wall_clock_was_set_back(monkeypatch) -> None:
-    """APScheduler goes by the wall clock: a job would wait for as long as the step was."""
+    """APScheduler uses the wall clock, so a job would be delayed by the size of the step."""
     schedule = Schedule(lambda _: None)
     schedule.every(3600.0, "poll", asyncio.Event().wait, spread=False)
     schedule.start()

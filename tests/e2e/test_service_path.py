@@ -1,4 +1,4 @@
-"""The third path through the whole daemon: what the Actions service reports about scale sets, in simulated time."""
+"""What the whole daemon learns about scale sets from the Actions service, in simulated time."""
 
 from pathlib import Path
 
@@ -18,7 +18,7 @@ def started(folder: Path) -> Rig:
     return rig
 
 
-async def test_a_healthy_world_is_healthy_by_this_path_too(tmp_path: Path) -> None:
+async def test_actions_service_reports_a_healthy_fleet_as_healthy(tmp_path: Path) -> None:
     rig = started(tmp_path)
     status = await rig.run(900.0)
     observation = status.snapshot.github["acme"]

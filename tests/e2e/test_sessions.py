@@ -1,4 +1,4 @@
-"""Session conflicts through the whole daemon: what they are called while they last, and when they are over."""
+"""How the whole daemon reports session conflicts, and when it resolves them."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -51,7 +51,7 @@ class Alone(Rig):
 async def test_single_cluster_advice_does_not_harm_another_cluster(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, named: bool, code: str
 ) -> None:
-    if not named:  # an old GitHub Enterprise Server tells no version, by which runners are known
+    if not named:  # an old GitHub Enterprise Server reports no runner version
         monkeypatch.setattr("monitor.observe.github.runner_lists._versions", lambda _: {})
     rig = Alone(tmp_path, layout=Layout.SHARED_GROUP)
     advice: set[str] = set()

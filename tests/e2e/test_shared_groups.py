@@ -1,4 +1,4 @@
-"""Two clusters share a runner group: shutting it for one of them must not stop the other one unnoticed."""
+"""Closing a shared runner group for one cluster must not silently cut off the other."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -85,7 +85,7 @@ async def test_scale_sets_of_no_pool_are_named_before_they_are_cut_off(tmp_path:
         (Verb.DRAIN, f"linux@{HOME}", {"reason": "upgrade"}),
     ],
 )
-async def test_a_planned_switch_is_refused_by_name(
+async def test_refusal_of_a_planned_switch_names_the_affected_scale_set(
     tmp_path: Path, verb: Verb, target: str, arguments: dict[str, str]
 ) -> None:
     rig = await ready(tmp_path)

@@ -30,7 +30,7 @@ class SlowStore(Replicas):
 
 
 async def left_after(folder: Path, latency: float) -> float:
-    """Seconds for which a dark region lets jobs in."""
+    """Return for how many seconds a down region stays open."""
     site = SlowStore(folder, "a")
     await site.run(300)
     site.slow_down(latency)

@@ -1,4 +1,4 @@
-"""A switch that GitHub makes slow is no reason for the daemon to distrust its own eyes."""
+"""A slow switch does not make the daemon discard its observations as late."""
 
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 class SlowToChange(GitHubProxy):
-    """GitHub takes nine seconds over whatever changes it, one less than a request may take."""
+    """GitHub takes nine seconds for each write, one less than the timeout."""
 
     def __init__(self, rig: Rig) -> None:
         super().__init__(github_app(rig.world))

@@ -1,4 +1,4 @@
-"""The daemon learns how long runners take to start: a quick fleet is left soon, and a slow one not for being slow."""
+"""The daemon learns start times: a fast fleet fails over sooner, and a slow one not for being slow."""
 
 import hashlib
 from dataclasses import replace
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def experienced(rig: Rig, *slowest: int) -> None:
-    """Let an earlier daemon have learned these starts of the active member."""
+    """Store these start times for the active member, as an earlier daemon would."""
     status = await rig.run(SETTLED)
     starts = {f"linux@{HOME}": StartTimes(1, slowest)}
     await teach_start_times(rig.store, status.at, starts)

@@ -1,4 +1,4 @@
-"""What can't be written down is not done; watching goes on, and nothing is lost."""
+"""While the store fails, no switch starts, monitoring continues, and nothing is lost."""
 
 import gzip
 import re
@@ -19,9 +19,7 @@ from monitor.store.sqlite import SqliteStore
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-async def test_a_full_disk_blocks_a_switch_by_name_until_there_is_room(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_full_disk_blocks_a_switch_until_there_is_room(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     disk = Full(monkeypatch)
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
@@ -35,7 +33,7 @@ async def test_a_full_disk_blocks_a_switch_by_name_until_there_is_room(
     await rig.run(900, lambda _: rig.serving() == {AWAY})
 
 
-async def test_a_disk_that_fills_during_a_switch_stops_it_and_lets_it_go_on(
+async def test_switch_waits_while_the_disk_is_full_and_then_resumes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     disk = Full(monkeypatch)
@@ -57,7 +55,7 @@ async def test_a_disk_that_fills_during_a_switch_stops_it_and_lets_it_go_on(
     assert len(rig.switches()) == 1
 
 
-async def test_a_store_with_room_for_small_writes_alone_blocks_a_switch_by_name(tmp_path: Path) -> None:
+async def test_store_with_room_only_for_small_writes_blocks_a_switch(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     assert isinstance(rig.store, SqliteStore)
@@ -93,7 +91,7 @@ async def test_pool_that_cannot_be_stored_is_not_adopted_and_is_retried_each_cyc
     assert await adopted() == {"linux", "gpu"}
 
 
-async def test_a_store_that_can_not_be_read_hides_no_kill_switch(
+async def test_kill_switch_is_reported_while_the_store_is_unreadable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rig = Rig(tmp_path, changes={"automation": {"kill_switch_file": "STOP"}}, whole=True)

@@ -1,4 +1,4 @@
-"""Where stranded jobs are looked for beyond the sentinel repositories, and what is said not to be known."""
+"""The search for stranded jobs beyond the sentinel repositories, and how it reports its gaps."""
 
 import json
 from dataclasses import replace
@@ -17,7 +17,7 @@ RARE = ("acme/rare", f"linux@{HOME}")
 
 
 def blind_to_repositories(folder: Path, **changes: object) -> Rig:
-    """A daemon without a sentinel repository, over a world whose jobs are all of one."""
+    """Return a daemon without sentinel repositories, in a world whose jobs are all in one repository."""
     return Rig(folder, sentinels=(), changes=changes)
 
 

@@ -37,7 +37,7 @@ async def test_no_request_of_a_switch_is_left_out_of_the_bound(tmp_path: Path, o
     while rig.serving() != {AWAY}:
         for target in rig.daemon.targets:
             await rig.daemon.poll(target)
-        proxy.methods.clear()  # what polls ask is not the switch's
+        proxy.methods.clear()  # don't count the requests of polls
         await rig.daemon.cycle()
         rig.clock.advance(rig.settings.fleet.timing.cycle)
         rig.world.step()

@@ -1,4 +1,4 @@
-"""What is said to happen if a region fails is what the daemon does once it has failed in the simulated world."""
+"""The forecast for a region's outage matches what the daemon does in the simulated outage."""
 
 import re
 import sys
@@ -20,7 +20,7 @@ from monitor.replay import takeover
 pytestmark = pytest.mark.anyio
 NORTH = "eu-north"
 PATIENCE = 480.0
-"""Seconds after which a pool that has not moved does not move by itself."""
+"""Seconds after which no automatic failover is expected any more."""
 
 Before = Callable[[Rig], Awaitable[object]]
 
@@ -111,7 +111,7 @@ STORIES = {
 
 
 TELLING = {"auto", "observe", "a shared gate"}
-"""Stories of which a change in deciding breaks one first."""
+"""The stories that are most sensitive to changes in decisions."""
 
 
 @pytest.mark.parametrize(
@@ -167,7 +167,7 @@ async def comes_in_time(rig: Rig, forecast: Takeover, began: float) -> None:
 
 
 async def test_a_runner_that_was_requested_a_moment_ago_raises_no_doubt(tmp_path: Path) -> None:
-    """Of two regions that serve, the other one runs the jobs, even if it happens to start a runner just now."""
+    """With two active regions, the other one takes over, even if it is starting a runner at that moment."""
     rig = Rig(tmp_path, changes={"defaults": {"serve": "all"}}, layout="active-active", interval=40.0, duration=180.0)
     answers: set[TakeoverOutcome] = set()
     await rig.run(1800.0, watch=lambda status: answers.update(one.outcome for one in status.takeovers.values()))
@@ -188,7 +188,7 @@ async def test_simulation_over_several_cycles_releases_the_fleets_assessment(tmp
 
 
 def moved(opened: set[str], forecast: Takeover) -> bool:
-    """Whether jobs get to the target, and no more to the cluster that was left first."""
+    """Return whether new jobs reach the target, and no longer the source."""
     return {*forecast.target} <= opened and HOME not in opened
 
 
@@ -200,7 +200,7 @@ async def approved(rig: Rig, forecast: Takeover) -> None:
 
 
 async def stays_until_requested(rig: Rig, forecast: Takeover) -> None:
-    """No switch begins by itself; the command that is named moves the jobs, and without one there is none."""
+    """Assert that no switch starts automatically, and that the suggested command, if any, moves the jobs."""
 
     def watch(status: Status) -> None:
         assert status.decisions["linux"].kind is not DecisionKind.SWITCH

@@ -22,7 +22,7 @@ THIRD = "ap-south"
 
 
 def renamed_after(rig: Rig, changed: str, gone: str) -> None:
-    """As soon as one cluster's group has been written, another one's gets a new name."""
+    """Rename a cluster's group as soon as another one's has been written."""
     github, change = rig.world.github, rig.world.github.change_group
 
     def then(group: Group, account: Account | None = None) -> None:
@@ -35,7 +35,7 @@ def renamed_after(rig: Rig, changed: str, gone: str) -> None:
 
 
 def deleted(rig: Rig, name: str) -> None:
-    """A repository is deleted, and GitHub takes it off every list."""
+    """Delete a repository; GitHub removes it from every list."""
     github = rig.world.github
     repository = github.repository(name)
     assert repository is not None
@@ -59,7 +59,7 @@ async def test_request_tolerates_a_skewed_client_clock(tmp_path: Path, skew: flo
     assert {answer.state for answer in answers if answer} == {RequestState.DONE}
 
 
-async def test_fence_first_the_source_opens_again_though_the_target_is_gone(tmp_path: Path) -> None:
+async def test_fence_first_reopens_the_source_if_the_target_is_gone(tmp_path: Path) -> None:
     rig = await ready(tmp_path, order="fence-first")
     renamed_after(rig, HOME, AWAY)
     answer = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
@@ -67,7 +67,7 @@ async def test_fence_first_the_source_opens_again_though_the_target_is_gone(tmp_
     assert (rig.switches()[-1].outcome, rig.serving()) == (Outcome.ROLLED_BACK, {HOME})
 
 
-async def test_a_member_that_takes_no_part_blocks_no_switch(tmp_path: Path) -> None:
+async def test_uninvolved_member_blocks_no_switch(tmp_path: Path) -> None:
     rig = Rig(tmp_path, regions={"eu": (HOME,), "us": (AWAY,), "ap": (THIRD,)})
     await rig.run(SETTLED)
     rig.world.github.groups.put(replace(group_of(rig, THIRD), name="theirs"))
@@ -91,7 +91,7 @@ async def test_pool_can_leave_a_bad_target_before_verification_ends(tmp_path: Pa
 
 
 async def test_reverted_drain_does_not_satisfy_the_next_drain(tmp_path: Path) -> None:
-    """The first one still waits for its jobs when its member serves again."""
+    """The first drain is still waiting for its jobs when its member is reopened."""
     rig = Rig(tmp_path, changes={"defaults": {"serve": "all"}}, layout="active-active", duration=1500.0)
     await rig.run(SETTLED)
     await submit(rig, Verb.DRAIN, f"linux@{HOME}", reason="upgrade", wait="true")
@@ -104,10 +104,10 @@ async def test_reverted_drain_does_not_satisfy_the_next_drain(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("refuses", [True, False])
-async def test_a_repository_that_was_deleted_meanwhile_keeps_no_member_shut(
+async def test_deleted_repository_does_not_keep_a_member_closed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, refuses: bool
 ) -> None:
-    """GitHub does not say whether it refuses a list with it, or leaves it out."""
+    """GitHub doesn't document whether it rejects such a list or ignores the repository."""
     if not refuses:
         monkeypatch.setattr("monitor.sim.rest.groups.ids", lambda body, name, known, *_: frozenset(body[name]) & known)
     rig = await ready(tmp_path, serve="all")
@@ -120,7 +120,7 @@ async def test_a_repository_that_was_deleted_meanwhile_keeps_no_member_shut(
 
 @pytest.mark.parametrize("status", [403, 422])
 async def test_one_rejection_does_not_prove_a_deletion(tmp_path: Path, status: int) -> None:
-    """The way back is refused once; whom it would let in again is on no list then, and must not be dropped."""
+    """The failback is rejected once. The repositories are then on no list, and must not be forgotten."""
     rig = await ready(tmp_path, order="fence-first")
     there = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
     lists, app, left = f"/runner-groups/{group_of(rig, HOME).id}/repositories", rig.proxy._app, [status]
@@ -183,7 +183,7 @@ async def test_a_refusal_without_a_waiting_command_is_in_history(tmp_path: Path)
 
 
 async def test_a_proposal_outlives_a_restart(tmp_path: Path) -> None:
-    """A user may be about to approve it, and a daemon that has just begun can't know that the fault is over."""
+    """An operator may be about to approve it, and a new daemon can't know yet whether the outage is resolved."""
     rig = await ready(tmp_path, mode="propose", overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(600.0, lambda status: bool(status.proposals))

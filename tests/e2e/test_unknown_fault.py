@@ -45,7 +45,7 @@ async def test_unknown_fault_in_one_cluster_triggers_failover(tmp_path: Path, mo
         github._start = lost
         yield
 
-    # Nothing in the program has a name for it: the fault takes the place of one that the simulated world knows.
+    # The daemon has no rule for this fault; it replaces one that the simulator knows.
     monkeypatch.setattr(Mistakes, "runners_slow", gremlins)
     path = tmp_path / "X9-gremlins.yaml"
     path.write_text(FILE)

@@ -19,7 +19,7 @@ ALL = {"serve": "all"}
 
 
 def let_in(rig: Rig, cluster: str, name: str) -> int:
-    """A user lets a repository of theirs into a cluster's group; its id."""
+    """Add a repository to a cluster's group, as an administrator would; return its id."""
     github, group = rig.world.github, group_of(rig, cluster)
     new = github.add_repository(name.rpartition("/")[2])
     github.groups.put(replace(group, repositories=group.repositories | {new.id}))
@@ -53,7 +53,7 @@ async def test_a_drain_that_waits_counts_the_jobs_that_run(tmp_path: Path) -> No
     assert counts[f"arc-{HOME}"].busy == 0
 
 
-async def test_the_last_open_gate_is_drained_by_force_alone(tmp_path: Path) -> None:
+async def test_draining_the_last_open_gate_needs_force(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     answer = await ask(rig, Verb.DRAIN, HOME, reason="upgrade")
     assert (answer.code, landed(rig)) == ("last-open-gate", [])
@@ -65,7 +65,7 @@ async def test_the_last_open_gate_is_drained_by_force_alone(tmp_path: Path) -> N
 
 
 @pytest.mark.full
-async def test_a_drained_standby_is_no_target_until_its_time_is_over(tmp_path: Path) -> None:
+async def test_drained_standby_is_no_target_until_the_drain_ends(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     until = str(rig.clock.now() + 900)
     assert (await ask(rig, Verb.DRAIN, f"linux@{AWAY}", reason="upgrade", until=until)).code == "ok"
@@ -94,7 +94,7 @@ async def test_a_repository_added_to_a_standby_is_restored_when_its_drain_ends(w
     assert (state.open, state.fences) == ((AWAY,) if way is Verb.SWITCHOVER else (HOME,), ())
 
 
-async def test_a_drained_standby_is_restored_with_changes_made_by_others(tmp_path: Path) -> None:
+async def test_drained_standby_is_restored_with_external_changes(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     theirs = let_in(rig, AWAY, "acme/theirs")
     await ask(rig, Verb.DRAIN, AWAY, reason="upgrade")
@@ -229,9 +229,9 @@ async def test_repeated_request_joins_the_switch_and_a_different_one_is_refused(
     assert len(rig.switches()) == 1
 
 
-async def test_a_drill_tries_the_standby_and_never_shuts_the_active_member(tmp_path: Path) -> None:
+async def test_drill_tests_the_standby_and_never_closes_the_active_member(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
-    await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # no drill before every member is held well
+    await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # a drill needs every member to be healthy
     before = lists(rig)
     name = await submit(rig, Verb.DRILL, "linux")
     always = []
@@ -359,7 +359,7 @@ async def test_the_status_shows_the_progress_of_a_switch(tmp_path: Path) -> None
 
 
 @pytest.mark.full
-async def test_runners_that_come_up_and_get_no_job_prove_nothing(tmp_path: Path) -> None:
+async def test_runners_without_a_job_do_not_verify_a_switch(tmp_path: Path) -> None:
     rig = await ready(tmp_path, mode="observe")
     rig.world.faults.start("runners_idle", cluster=AWAY)
     answer = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY, reason="upgrade")
@@ -369,7 +369,7 @@ async def test_runners_that_come_up_and_get_no_job_prove_nothing(tmp_path: Path)
     assert sum(one.running for one in counted) > 0
 
 
-async def test_a_proposal_outlives_a_lost_poll_with_its_end_and_goes_with_its_fault(tmp_path: Path) -> None:
+async def test_proposal_survives_a_failed_poll_and_ends_with_its_outage(tmp_path: Path) -> None:
     rig = await ready(tmp_path, mode="propose", overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(600, until=lambda status: status.proposals)

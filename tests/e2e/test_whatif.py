@@ -1,4 +1,4 @@
-"""``explain --if``: faults that are not there, laid over a recording of a fleet that is well."""
+"""``explain --if``: hypothetical faults applied to the recording of a healthy fleet."""
 
 import asyncio
 
@@ -19,7 +19,7 @@ Past = tuple[Fleet, list[Frame]]
 
 @pytest.fixture(scope="module")
 def past(tmp_path_factory: pytest.TempPathFactory) -> Past:
-    """A fleet that is well, and the recording of a quarter of an hour."""
+    """Return a healthy fleet and a recording of 15 minutes."""
     rig = Rig(tmp_path_factory.mktemp("well"), recorded=True)
 
     async def play() -> None:
@@ -40,7 +40,7 @@ def predicted(past: Past, *faults: str, horizon: float = 900.0) -> list[Decision
     "fault", [f"cluster={HOME}:dark", "region=eu:dark", f"cluster={HOME}:half-dead", f"member=linux@{HOME}:pending"]
 )
 def test_expected_switch_is_reported(past: Past, fault: str) -> None:
-    """And in earnest it is: the scenarios hold the daemon to the same faults in the simulated world."""
+    """The scenario files check that the daemon really switches on these faults."""
     decisions = predicted(past, fault)
     switch = next(decision for decision in decisions if decision.kind is DecisionKind.SWITCH)
     assert (switch.source, switch.target) == ((HOME,), (AWAY,))
@@ -75,7 +75,7 @@ def test_harmless_fault_predicts_no_switch(past: Past, fault: str) -> None:
 
 
 def test_without_a_fault_nothing_happens(past: Past) -> None:
-    """Holding the world still must not look like a fault of its own."""
+    """Frozen observations must not look like a fault."""
     assert {decision.kind for decision in predicted(past)} == {DecisionKind.NONE}
 
 

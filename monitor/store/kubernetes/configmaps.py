@@ -39,7 +39,7 @@ FORMAT: Final = 1
 
 _FORMAT = "arc-monitor/format"
 
-NOT_GIT_S: Final = {
+ARGO_CD_IGNORE: Final = {
     "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
     "argocd.argoproj.io/sync-options": "Prune=false",
 }
@@ -187,7 +187,7 @@ class Objects:
             name=f"{self._prefix}{name}",
             namespace=self._namespace,
             labels={**(before.labels or {}), **self._labels},
-            annotations={**(before.annotations or {}), _FORMAT: str(FORMAT), **NOT_GIT_S},
+            annotations={**(before.annotations or {}), _FORMAT: str(FORMAT), **ARGO_CD_IGNORE},
         )
         return msgspec.json.encode(
             {

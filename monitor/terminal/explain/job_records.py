@@ -1,4 +1,4 @@
-"""Take from the daemon's status what one look at a cluster can't show: its switches, findings and stranded jobs."""
+"""Read from the daemon's status what a single poll can't show: switches, findings and stranded jobs."""
 
 from collections import defaultdict
 from collections.abc import Iterable

@@ -145,7 +145,7 @@ def data(found: Answer) -> dict[str, Any]:
 
 
 BY_WEIGHT = ("healthy", "blind", "degraded", "failed")
-"""Healths of a pool's members, the most important last."""
+"""Health values of a pool's members, the most important last."""
 
 
 def text(found: Answer) -> Iterator[Line]:

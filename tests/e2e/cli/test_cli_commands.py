@@ -1,4 +1,4 @@
-"""Every command against a daemon that runs, and against none: what it prints, and what its exit status says."""
+"""The output and exit status of every command, with and without a running daemon."""
 
 import contextlib
 import gzip
@@ -39,7 +39,7 @@ def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[S
 
 @pytest.fixture
 def ask(here: Here, site: Site) -> Here:
-    """A command on the daemon's configuration."""
+    """Run a command with the daemon's configuration."""
     return lambda *arguments: here(*arguments, "--config", str(site.config))
 
 
@@ -61,7 +61,7 @@ def test_status_shows_every_pool_and_cluster(ask: Here, site: Site) -> None:
 
 
 @pytest.mark.parametrize(("form", "read"), [("json", json.loads), ("yaml", yaml.safe_load)], ids=["json", "yaml"])
-def test_data_is_what_the_api_serves(ask: Here, site: Site, form: str, read: Callable[[str], StatusDocument]) -> None:
+def test_json_output_matches_the_api(ask: Here, site: Site, form: str, read: Callable[[str], StatusDocument]) -> None:
     over_http = ask("status", "--url", site.url, "-o", form)
     from_store = ask("status", "-o", form)
     shown, stored = read(over_http.out), read(from_store.out)
@@ -74,7 +74,7 @@ def test_data_is_what_the_api_serves(ask: Here, site: Site, form: str, read: Cal
 @pytest.mark.parametrize(
     "command", [("status",), ("status", "--long"), ("history",), ("explain", "linux")], ids=" ".join
 )
-def test_any_width_and_no_colour_break_nothing(
+def test_output_works_at_any_width_and_without_colour(
     ask: Here, monkeypatch: pytest.MonkeyPatch, command: tuple[str, ...], columns: str
 ) -> None:
     monkeypatch.setenv("COLUMNS", columns)
@@ -85,7 +85,7 @@ def test_any_width_and_no_colour_break_nothing(
 
 
 @pytest.mark.parametrize("subject", ["linux", f"linux@{HOME}", AWAY, "eu", "acme", "arc-monitor"], ids=str)
-def test_explain_answers_for_everything_that_has_a_name(ask: Here, subject: str) -> None:
+def test_explain_accepts_every_kind_of_name(ask: Here, subject: str) -> None:
     result = ask("explain", subject)
     data = ask("explain", subject, "-o", "json")
     assert subject in result.out
@@ -96,7 +96,7 @@ def test_explain_answers_for_everything_that_has_a_name(ask: Here, subject: str)
     assert data.code == (Exit.OK if healthy else Exit.UNHEALTHY)
 
 
-def test_explain_has_a_status_for_what_is_not_healthy(ask: Here, served: Served, site: Site) -> None:
+def test_explain_exit_status_shows_an_unhealthy_subject(ask: Here, served: Served, site: Site) -> None:
     with served.rule("actions/runner-groups", 500):
         site.until(lambda status: status.github[0].verdict.health != "healthy" or None)
         result = ask("explain", "acme", "--url", site.url)
@@ -105,7 +105,7 @@ def test_explain_has_a_status_for_what_is_not_healthy(ask: Here, served: Served,
     site.until(lambda status: status.github[0].verdict.health == "healthy" or None)
 
 
-def test_an_unknown_name_is_answered_with_the_known_ones(ask: Here) -> None:
+def test_error_for_an_unknown_name_lists_the_known_ones(ask: Here) -> None:
     result = ask("explain", "nix")
     assert result.code == Exit.ERROR
     assert all(name in result.line for name in ("'nix'", "linux", "gpu", HOME, "eu", "acme", "arc-monitor"))
@@ -141,7 +141,7 @@ def test_refusal_is_one_line_with_its_code(ask: Here, command: tuple[str, ...], 
     assert result.line.startswith(f"arc-monitor: refused ({code}): ")
 
 
-def test_a_refusal_is_data_too(ask: Here) -> None:
+def test_refusal_is_available_as_json(ask: Here) -> None:
     result = ask("deny", "p-1", "-o", "json")
     assert (result.code, result.err) == (Exit.REFUSED, "")
     answer = json.loads(result.out)
@@ -182,7 +182,7 @@ def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: S
 @pytest.mark.parametrize(
     ("answer", "expected"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "no input"]
 )
-def test_without_a_yes_nothing_is_sent(site: Site, served: Served, answer: str, expected: str) -> None:
+def test_nothing_is_sent_without_confirmation(site: Site, served: Served, answer: str, expected: str) -> None:
     before = list(served.proxy.writes)
     result = site.run("switchover", "linux", "--to", AWAY, given=answer)
     assert result.code == Exit.REFUSED
@@ -198,7 +198,7 @@ def test_plan_and_prompt_go_to_stderr_with_json_output(site: Site) -> None:
     assert "PUT /orgs/acme" in result.err
 
 
-def test_the_url_of_something_else_is_one_line(here: Here, served: Served, site: Site) -> None:
+def test_url_of_another_service_gives_a_one_line_error(here: Here, served: Served, site: Site) -> None:
     closed = held_port()
     for url, expected in {
         f"http://127.0.0.1:{closed}": "refused",
@@ -233,7 +233,7 @@ def test_status_watch_refreshes_until_interrupted(site: Site) -> None:
 
 
 def _ended(process: subprocess.Popen[bytes], terminal: int) -> bool:
-    """Whether it has ended; what it writes is read away, or it would wait for a reader."""
+    """Return whether the process has ended; drain its output so that it doesn't block."""
     with contextlib.suppress(OSError):
         while os.read(terminal, 65536):
             pass
@@ -273,7 +273,7 @@ def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Serv
     assert (resumed.code, "Re-enabled" in resumed.out, served.proxy.writes) == (0, True, before)
 
 
-def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> None:
+def test_scheduled_request_is_stored_and_can_be_withdrawn(ask: Here, served: Served) -> None:
     result = granted(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
     (name,) = re.findall(r"arc-monitor deny (r-[0-9a-f]{8})", result.out)
     assert (result.code, "Scheduled for" in result.out) == (0, True)
@@ -302,13 +302,13 @@ def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, si
     assert "exists" in rows["store"]
 
 
-def test_stranded_jobs_are_data_too(ask: Here) -> None:
+def test_stranded_jobs_are_available_as_json(ask: Here) -> None:
     result = ask("stranded", "-o", "json")
     assert (result.code, json.loads(result.out)["jobs"]) == (0, [])
     assert ask("stranded", "--rescue", "--yes").line.startswith("arc-monitor: refused (nothing-to-do): ")
 
 
-def test_a_daemon_that_writes_no_status_any_more_is_not_waited_for(
+def test_command_does_not_wait_for_a_daemon_whose_status_is_stale(
     alone: tuple[Site, Here], site: Site, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     here, run = alone
@@ -342,7 +342,7 @@ def test_command_without_daemon_reports_the_pending_request(
 
 
 def republish(store: Path, change: Callable[[dict[str, Any]], None]) -> None:
-    """Put a changed status document in the place of the one that the daemon published."""
+    """Replace the published status document with a changed one."""
     with sqlite3.connect(store) as database:
         (document,) = database.execute("SELECT document FROM published").fetchone()
         shown = json.loads(gzip.decompress(document))
@@ -362,9 +362,7 @@ def test_stale_status_is_shown_with_its_age(alone: tuple[Site, Here], site: Site
 
 
 @pytest.mark.parametrize(("passed", "code"), [(True, Exit.OK), (None, Exit.OK), (False, Exit.DRIFTED)])
-def test_explain_has_a_status_for_what_has_drifted(
-    alone: tuple[Site, Here], site: Site, passed: bool | None, code: Exit
-) -> None:
+def test_explain_exit_status_shows_drift(alone: tuple[Site, Here], site: Site, passed: bool | None, code: Exit) -> None:
     here, run = alone
     _copy(site.store, here.store)
     check = {"name": "annotation", "passed": passed, "text": "looked at", "at": None}
@@ -431,7 +429,7 @@ def test_a_store_of_another_program_is_reported_and_not_changed(
     assert (here.store.read_bytes() if here.store.is_file() else b"") == before
 
 
-def test_a_status_that_can_not_be_read_is_one_line(alone: tuple[Site, Here], site: Site) -> None:
+def test_unreadable_status_gives_a_one_line_error(alone: tuple[Site, Here], site: Site) -> None:
     here, run = alone
     _copy(site.store, here.store)
     with sqlite3.connect(here.store) as store:
@@ -442,7 +440,7 @@ def test_a_status_that_can_not_be_read_is_one_line(alone: tuple[Site, Here], sit
     assert "can't read the status from" in result.line
 
 
-def test_nothing_on_the_web_acts(site: Site) -> None:
+def test_web_server_is_read_only_by_default(site: Site) -> None:
     for method in ("POST", "PUT", "DELETE", "PATCH"):
         assert httpx.request(method, f"{site.url}/api/v1/status", timeout=TIMEOUT).status_code == 405
 
@@ -455,7 +453,7 @@ def _copy(source: Path, target: Path) -> None:
     writing.close()
 
 
-def test_a_demo_does_not_show_another_daemon_for_its_own(site: Site, here: Here) -> None:
+def test_demo_does_not_mistake_another_daemon_for_its_own(site: Site, here: Here) -> None:
     port = site.url.rpartition(":")[2]
     result = here("demo", "--port", port)
     assert (result.code, f"can't listen on port {port}" in result.line) == (Exit.ERROR, True)
@@ -468,6 +466,6 @@ def test_a_demo_does_not_show_another_daemon_for_its_own(site: Site, here: Here)
         (("explain", "linux", "--url", "http://127.0.0.1:1", "--if", "region=eu:dark"), "can't be combined with --url"),
     ],
 )
-def test_options_that_do_not_go_together_are_refused(here: Here, command: tuple[str, ...], expected: str) -> None:
+def test_conflicting_options_are_refused(here: Here, command: tuple[str, ...], expected: str) -> None:
     result = here(*command)
     assert (result.code, expected in result.line) == (Exit.USAGE, True)

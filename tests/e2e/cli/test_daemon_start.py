@@ -1,4 +1,4 @@
-"""A daemon that can't see starts all the same and says why; one that can't run at all says so in one line and ends."""
+"""A daemon without data starts and reports why; one that can't run exits with a one-line error."""
 
 import asyncio
 import os
@@ -116,7 +116,7 @@ def test_local_problem_is_reported_as_no_data(
 
 
 @pytest.mark.full
-def test_of_two_daemons_on_one_store_one_leads_and_the_other_takes_over(served: Served, tmp_path: Path) -> None:
+def test_second_daemon_on_a_store_follows_and_then_takes_over(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         first = site.start()
         site.until(lambda status: status.leader or None)
@@ -138,7 +138,7 @@ def test_of_two_daemons_on_one_store_one_leads_and_the_other_takes_over(served: 
 
 
 @pytest.mark.full
-def test_a_switch_that_was_asked_for_long_ago_is_not_begun(served: Served, tmp_path: Path) -> None:
+def test_expired_request_starts_no_switch(served: Served, tmp_path: Path) -> None:
     clock = SystemClock()
 
     async def submit() -> None:
@@ -169,7 +169,7 @@ UNUSABLE = {
 
 
 @pytest.mark.parametrize(("path", "expected"), UNUSABLE.values(), ids=list(UNUSABLE))
-def test_a_store_that_can_not_be_made_ends_the_start(
+def test_store_that_cannot_be_created_fails_startup(
     served: Served, tmp_path: Path, here: Callable[..., CommandResult], path: str, expected: str
 ) -> None:
     with new_site(tmp_path, served, store={"sqlite": path}) as site:
@@ -180,7 +180,7 @@ def test_a_store_that_can_not_be_made_ends_the_start(
 
 
 @pytest.mark.skipif(ROOT, reason="root may read everything")
-def test_a_configuration_that_may_not_be_read_is_one_line(served: Served, tmp_path: Path) -> None:
+def test_unreadable_configuration_gives_a_one_line_error(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         site.config.chmod(0)
         assert "permission denied: " in site.run("run").line
@@ -208,11 +208,11 @@ def test_sigterm_stops_the_daemon_during_its_start(served: Served, tmp_path: Pat
         assert "Traceback" not in daemon.output()
 
 
-def test_kinds_of_decision_are_the_words_that_are_tested_here() -> None:
+def test_decision_kinds_keep_their_public_values() -> None:
     assert {"none", "hold", "alert"} < {kind.word for kind in DecisionKind}
 
 
-def test_a_command_takes_as_many_open_files_as_it_may(here: Callable[..., CommandResult]) -> None:
+def test_command_raises_its_limit_of_open_files(here: Callable[..., CommandResult]) -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most // 2, most))
     here("--version")

@@ -1,4 +1,4 @@
-"""A daemon in a process of its own meets GitHub's bad days, a full disk and a signal in the middle of a switch."""
+"""A daemon process during GitHub errors, a full disk, and a signal in the middle of a switch."""
 
 import json
 import os
@@ -36,7 +36,7 @@ pytestmark = [pytest.mark.full, pytest.mark.xdist_group("daemon trouble")]
 HTML = "<html><body><h1>Unicorn!</h1></body></html>"
 WRITE = r"^PUT .*/actions/runner-groups/\d+"
 SMALL = 60_000
-"""Bytes that a file of a process on a full disk may have: its log fits, what it publishes does not."""
+"""File size limit in bytes that simulates a full disk: the log fits, but the status document doesn't."""
 
 
 @pytest.fixture(scope="module")
@@ -53,7 +53,7 @@ def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[S
 
 @pytest.fixture
 def ask(here: Callable[..., CommandResult], site: Site) -> Callable[..., CommandResult]:
-    """A command on the daemon's configuration."""
+    """Run a command with the daemon's configuration."""
     return lambda *arguments: here(*arguments, "--config", str(site.config))
 
 
@@ -181,7 +181,7 @@ def _limit(pid: int, size: int) -> None:
 
 @pytest.fixture(scope="module")
 def elsewhere() -> Iterator[Served]:
-    """A world that the daemon of ``site`` does not watch: two would put each other's gates right."""
+    """Serve a separate world, as two daemons on one world would revert each other's gates."""
     with new_world() as world:
         yield world
 
@@ -221,7 +221,7 @@ main()
 
 
 def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: Served, tmp_path: Path) -> None:
-    """Its bound is a tenth of a second here, and GitHub holds the request that is under way for longer than that."""
+    """The timeout is 0.1 s here, and GitHub holds the running request for longer."""
     with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=UNHURRIED) as site:
         first, before, target = site.start(program=("-c", IMPATIENT)), elsewhere.serving(), other(elsewhere)
         site.until(lambda status: (status.leader and pool(status).epoch is not None) or None)
@@ -271,7 +271,7 @@ print("ended")
 
 
 def _log(form: str, stderr: int) -> CommandResult:
-    # Unbuffered, nothing would be left over for the interpreter's end; people run it buffered.
+    # Run buffered, as users do: unbuffered output leaves nothing to flush at exit.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
     done = subprocess.run(
         [sys.executable, "-c", LOGGING, form],

@@ -38,7 +38,7 @@ WRONG = {
 
 
 def following(result: CommandResult) -> tuple[str, ...]:
-    """The arguments of the command that comes next, as a shell reads them."""
+    """Return the arguments of the suggested next command, split as a shell would."""
     (line,) = [line for line in result.out.splitlines() if line.startswith("Next: ")]
     program, *arguments = shlex.split(line.removeprefix("Next: ").removeprefix("$ "))
     assert program == "arc-monitor"

@@ -16,7 +16,7 @@ FIELDS = {"timestamp", "level", "event"}
 OUTSIDE = {"monitoring started", "stopping", "stopped", "SIGHUP received; reloading the configuration"}
 
 
-def test_lines_can_be_followed(served: Served, tmp_path: Path) -> None:
+def test_log_lines_carry_the_ids_of_their_cycle_poll_and_switch(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json", "level": "debug"}) as site:
         daemon = site.start()
         site.ready()

@@ -1,4 +1,4 @@
-"""A daemon in a process of its own reads its configuration again: on SIGHUP, and when the file changes."""
+"""A daemon process reloads its configuration on SIGHUP and when the file changes."""
 
 import json
 import re
@@ -21,7 +21,7 @@ def metric(site: Site, name: str) -> float | None:
     return values[0] if values else None
 
 
-def test_the_configuration_is_read_again_and_a_wrong_one_is_not_used(served: Served, tmp_path: Path) -> None:
+def test_configuration_is_reloaded_unless_it_is_invalid(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         daemon = site.start()
         site.ready()
@@ -61,7 +61,7 @@ def test_the_configuration_is_read_again_and_a_wrong_one_is_not_used(served: Ser
 
 
 def site_run(site: Site, command: str) -> str:
-    """A command that looks, with the configuration that the daemon began with beside the one that lies there."""
+    """Run a read-only command with a copy of the configuration that the daemon started with."""
     usable = site.folder / "usable.yaml"
     usable.write_text(json.dumps(site.document))
     result = arc_monitor(command, "--config", str(usable))
@@ -73,8 +73,8 @@ def _logged(line: str) -> dict[str, Any]:
     return dict(json.loads(line)) if line.startswith("{") else {}
 
 
-def test_a_mounted_file_that_is_swapped_is_taken(served: Served, tmp_path: Path) -> None:
-    """As the kubelet does it: a link to a folder of the moment, which is replaced."""
+def test_swapped_mounted_file_is_reloaded(served: Served, tmp_path: Path) -> None:
+    """The kubelet replaces a symbolic link to a timestamped folder."""
     with new_site(tmp_path, served) as site:
         for name, pools in (("one", ("linux", "gpu")), ("two", ("linux",))):
             folder = tmp_path / name

@@ -1,4 +1,4 @@
-"""Told to stop, a daemon ends at a step boundary: what is on its way is read to its end, and nothing new begins."""
+"""After a signal, the daemon finishes the running request, starts no other, and exits."""
 
 import json
 import signal
@@ -13,12 +13,12 @@ WRITES = "^(PUT|PATCH) "
 
 
 def asks(site: Site, target: str) -> Process:
-    """An operator who asks for a switchover and waits for its answer."""
+    """Request a switchover in a process that waits for the result."""
     arguments = ("switchover", "linux", "--to", target, "--yes", "--force", "--config", str(site.config))
     return Process(arguments, site.folder / "asked.log")
 
 
-def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(served: Served, tmp_path: Path) -> None:
+def test_running_request_completes_and_the_next_start_resumes_the_switch(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json"}, timing=UNHURRIED) as site:
         daemon, before, target = site.start(), served.serving(), other(served)
         site.ready()
@@ -42,7 +42,7 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         assert "became leader" in daemon.output()
 
 
-def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
+def test_second_signal_stops_the_daemon_at_once(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served, timing=UNHURRIED) as site:
         daemon = site.start()
         site.ready()

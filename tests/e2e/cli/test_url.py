@@ -1,4 +1,4 @@
-"""Asking a daemon over HTTP that wants a token and shows a certificate of its own, as people run it."""
+"""Commands with ``--url`` against a daemon that requires a token and has a self-signed certificate."""
 
 import ssl
 from pathlib import Path

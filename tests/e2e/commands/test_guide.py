@@ -1,4 +1,4 @@
-"""The way to failover as docs/two-regions.md shows it, typed for two pools that share their runner groups."""
+"""The commands of docs/two-regions.md, for two pools that share their runner groups."""
 
 import json
 from pathlib import Path
@@ -41,7 +41,7 @@ def test_configuration_shows_what_moves_together(tmp_path: Path, monkeypatch: py
     assert validated(tmp_path, gpu="propose", linux="propose") == shown
 
 
-async def test_a_drill_a_move_and_the_way_back(tmp_path: Path) -> None:
+async def test_drill_switchover_and_failback_work_as_documented(tmp_path: Path) -> None:
     _, (drill,), (plan, move, back) = steps()
     rig = Rig(tmp_path, pools=("gpu", "linux"), changes={"defaults": {"mode": "propose"}})
     shell = Shell(rig, 0.0)

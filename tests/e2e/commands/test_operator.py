@@ -1,4 +1,4 @@
-"""What an operator's commands do to a simulated cluster, as they do to a real one."""
+"""An operator's commands have the same effect on a simulated cluster as on a real one."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -50,7 +50,7 @@ async def test_a_busy_runner_that_is_deleted_keeps_its_pod_up_to_0_14(
     assert job.conclusion == ("success" if kept else "failure")
 
 
-async def test_arc_removes_idle_runners_alone_and_the_listener_asks_for_new_ones(tmp_path: Path) -> None:
+async def test_arc_removes_only_idle_runners_and_the_listener_requests_new_ones(tmp_path: Path) -> None:
     rig = Rig(tmp_path, options={"min_runners": 2}, duration=300.0)
     await rig.run(SETTLED)
     scale_set = rig.world.arcs[HOME].scale_set("linux")
@@ -67,7 +67,7 @@ async def test_arc_removes_idle_runners_alone_and_the_listener_asks_for_new_ones
     ("command", "back"),
     [("delete autoscalinglistener {}", False), ("delete pod {} --force --grace-period=0", True)],
 )
-async def test_a_listener_of_a_lost_node_is_back_only_without_its_pod(
+async def test_listener_on_a_lost_node_returns_only_after_its_pod_is_removed(
     command: str, tmp_path: Path, *, back: bool
 ) -> None:
     """As seen with a real ARC: it waits until the pod has ended."""
@@ -91,7 +91,7 @@ async def test_a_listener_of_a_lost_node_is_back_only_without_its_pod(
         pytest.param((f"{UNINSTALL} && {SPARE}",), True, id="spared"),
     ],
 )
-async def test_a_second_installation_takes_the_shared_scale_set_with_it_minutes_later(
+async def test_removing_a_duplicate_deletes_the_shared_scale_set_minutes_later(
     steps: tuple[str, ...], tmp_path: Path, *, kept: bool
 ) -> None:
     """As seen with a real ARC: the surviving cluster had the doomed id again, and lost it 5 min 31 s later."""

@@ -1,6 +1,6 @@
 """Every command that a finding or its runbook prints is carried out during the fault, on several releases of ARC.
 
-It has to show or change something, and what works has to go on working: no job ends, no scale set loses its session.
+It must show or change something, and break nothing: no job ends, and no scale set loses its session.
 """
 
 import re
@@ -35,7 +35,7 @@ AFTERWARDS = 1200.0
 """Seconds in which whatever a command has done shows: ARC cleans up, and GitHub gives up lost jobs after 600 s."""
 
 ANSWERS = ("The connection to the server", "Error from server: Unauthorized")
-"""Errors that are what a command is to show: whether the cluster answers."""
+"""Errors that are valid output of a command that tests whether the cluster is reachable."""
 
 SILENT = {
     ("FencedMemberServing", "audit-log"): "the simulated GitHub has no audit log, nor has every real organisation one",
@@ -46,7 +46,7 @@ SILENT = {
 
 
 async def carried_out(scene: Scene, clean_up: float) -> list[str]:
-    """Type every command, then let time pass; those of the finding that showed or changed nothing."""
+    """Run every command and let time pass; return the finding's commands that showed or changed nothing."""
     shell, silent = Shell(scene.rig, clean_up), []
     for command in (*scene.commands, *scene.others):
         try:
@@ -74,11 +74,13 @@ def cases() -> Iterator[Any]:
 
 
 @pytest.mark.parametrize(("rule", "release"), list(cases()))
-async def test_commands(rule: Rule, release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_printed_commands_have_an_effect_and_do_no_harm(
+    rule: Rule, release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     scene = await scene_of(rule, release, tmp_path, monkeypatch)
     silent = await carried_out(scene, SLOWEST_CLEAN_UP)
     assert (silent, scene.ended(), scene.lost()) == ([], [], set())
 
 
-def test_there_is_a_fault_to_try_the_commands_of_each_rule_in() -> None:
+def test_every_rule_has_a_fault_to_test_its_commands() -> None:
     assert all(setting_of(rule.code).lasts > 0 for rule in RULES)

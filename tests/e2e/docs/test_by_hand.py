@@ -1,6 +1,4 @@
-"""The by-hand page: each call of ``gh api`` that it shows is one that GitHub describes, and a move there and back by
-its own commands ends where it began.
-"""
+"""The calls in docs/by-hand.md match GitHub's API description, and their failover can be undone."""
 
 import os
 import re
@@ -27,7 +25,7 @@ LOOK = "A group is open when"
 THERE_BY_LIST = ("**Open the target**", "**Close the source**")
 THERE_BY_VISIBILITY = ("If the source has no list", "If it has no list")
 BACK = ("**Undo**: first open the source", "and once jobs start there again")
-"""The page's words before the commands of each step."""
+"""The text that precedes the commands of each step."""
 
 
 def calls() -> Iterator[tuple[str, str, frozenset[str] | None]]:
@@ -110,7 +108,7 @@ def test_manual_failover_preserves_other_settings_and_can_be_undone(
 
 
 def _restrict(served: Served, visibility: str) -> None:
-    """Only one workflow may use either group, and public repositories too: what a careless PATCH would reset."""
+    """Give both groups settings that a careless PATCH would reset: one workflow, and public repositories."""
 
     def change(world: World) -> None:
         allowed = tuple(
@@ -139,7 +137,7 @@ def _others(group: Group) -> Group:
 
 
 def _type(served: Served, folder: Path, *steps: str) -> None:
-    """Type what the page shows after each of these words, in one shell, with the ids of this world."""
+    """Run the commands that follow each of these texts, in one shell, with this world's ids."""
     source, target = (group.id for group in _groups(served))
     canary = served.do(lambda world: world.github.repository(CANARY))
     assert canary is not None

@@ -36,7 +36,7 @@ def test_links_resolve(page: Path) -> None:
 
 @pytest.mark.parametrize("page", PAGES, ids=_name)
 def test_code_blocks_are_fenced(page: Path) -> None:
-    """Indented code has no language: it is neither coloured nor tried here."""
+    """Indented code has no language, so it is neither highlighted nor tested."""
     indented = [token.map[0] + 1 for token in tokens(page) if token.type == "code_block" and token.map]
     assert indented == []
 
@@ -51,7 +51,7 @@ def test_every_page_is_in_the_contents() -> None:
 
 
 def _shown(page: Path) -> list[tuple[str, dict[str, Any]]]:
-    """Configurations and parts of one, each with where it stands: mappings that have no key but a configuration's."""
+    """Return the documented configurations and fragments with their locations: mappings with only known keys."""
     found = []
     for block in blocks(page, "yaml"):
         value = yaml.safe_load(block.text)
@@ -67,7 +67,7 @@ def test_every_configuration_that_is_shown_is_valid(page: Path) -> None:
         parse(yaml.safe_dump(value if "pools" in value else whole | value), where)
 
 
-def test_configurations_are_shown() -> None:
+def test_search_finds_the_documented_configurations() -> None:
     assert len([where for page in PAGES for where, _ in _shown(page)]) >= 4
 
 
@@ -91,7 +91,7 @@ def test_runbook_commands_are_valid_shell() -> None:
     assert [text for text in shown if re.search(r"<(?!none>)", text)] == []
 
 
-def test_commands_are_shown() -> None:
+def test_search_finds_the_documented_commands() -> None:
     assert sum(1 for page in PAGES for _, text in commands(page) if "arc-monitor" in text) > 50
 
 
@@ -104,12 +104,12 @@ def test_commands_are_shown() -> None:
         ("COLUMNS=80 .venv/bin/arc-monitor config chekc", "no command 'chekc'"),
     ],
 )
-def test_a_typo_is_found(text: str, flaw: str) -> None:
+def test_misspelled_command_is_detected(text: str, flaw: str) -> None:
     assert _flaws(text) == [flaw]
 
 
 def _flaws(text: str) -> list[str]:
-    """What is wrong with one command line of ours; nothing for other programs' commands."""
+    """Return the errors in an arc-monitor command line; none for other programs."""
     words = shlex.split(text, comments=True)
     while words and re.fullmatch(r"[A-Z_]+=.*", words[0]):
         words = words[1:]

@@ -55,7 +55,7 @@ def with_impact(**changes) -> Said:
         (said(queue_times=[replace(TIMES, on_time=80.0, estimated=True)]), []),
     ],
 )
-def test_contradictions(statements: Said, kinds: list[str]) -> None:
+def test_each_kind_of_contradiction_is_detected(statements: Said, kinds: list[str]) -> None:
     assert [text.partition(" after ")[0] for text in contradictions(statements, HAPPENED)] == kinds
 
 

@@ -1,4 +1,4 @@
-"""Samples in both stores: what is kept for how long, in how much room, and what the review makes of it."""
+"""Samples in both stores: retention, size, and the review that is built from them."""
 
 import random
 import sqlite3

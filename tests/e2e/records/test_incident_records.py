@@ -1,4 +1,4 @@
-"""Incidents are dated and measured by jobs, and compared here with what the simulated jobs went through."""
+"""Incidents are dated and measured by jobs, and match the simulator's job log."""
 
 import io
 

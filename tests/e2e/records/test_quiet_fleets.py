@@ -26,7 +26,7 @@ BLEMISHES = (
     (1, "api_flaky", 600, {"cluster": HOME, "share": 0.05}),
     (1, "restart", 0, {}),
 )
-"""What happens to a healthy fleet in a week: how often, what, for how many seconds, and its arguments."""
+"""Minor faults of a healthy fleet in a week: count, name, duration in seconds, and arguments."""
 
 
 def tickets(rig):
@@ -34,7 +34,7 @@ def tickets(rig):
 
 
 async def test_a_healthy_week_sends_no_page_and_at_most_three_tickets(tmp_path):
-    """Every blemish of a week is played, with 20 quiet minutes after it; the quiet hours between are left out."""
+    """Each minor fault is followed by 20 quiet minutes; the quiet hours between them are skipped."""
     rig = RecordingRig(tmp_path, pools=("linux", "gpu"), interval=0)
     rig.world.add_workload("linux", ("web",), interval=90, duration=120)
     rig.world.add_workload("gpu", ("web",), interval=600, duration=300)

@@ -24,7 +24,7 @@ from monitor.sim.world import World
 from monitor.status.schema import StatusDocument
 from monitor.store.recording import frames
 
-# One worker plays the story, once.
+# Run the story once, on one worker.
 pytestmark = pytest.mark.xdist_group("redaction")
 
 LONG = 600.0
@@ -56,7 +56,7 @@ def planted(tmp_path_factory: pytest.TempPathFactory) -> Planted:
 
 @pytest.fixture(scope="module")
 def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Surfaces]:
-    """Everything that a story leaves, by where it was found."""
+    """Return all output of a story, by its source."""
     folder = tmp_path_factory.mktemp("site")
     with (
         pytest.MonkeyPatch.context() as environment,
@@ -73,7 +73,7 @@ def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iter
             site.document["log"] = {"format": form, "level": "debug"}
             sign_in(planted, served, site)
             remember(site, form)
-            # Who can't be reached is complained of in the log; who can be is sent a message.
+            # An unreachable receiver is logged, and a reachable one gets a message.
             announce(planted, site, form, NOWHERE if form == "json" else received.url)
             site.start()
             story(served, site, planted)
@@ -88,7 +88,7 @@ def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iter
 
 
 def plant(planted: Planted, served: Served, site: Site) -> None:
-    """Give the site a secret of every kind, and the world the ones that it must know."""
+    """Configure a secret of every kind, and register them with the simulated world."""
     document = site.document
     document["pools"][POOL] = document["pools"].pop("linux")
     for name, plugin in ((HOME, False), (AWAY, True)):
@@ -104,19 +104,19 @@ def plant(planted: Planted, served: Served, site: Site) -> None:
     document["web"]["token_file"] = planted.file("web token")
     site.headers = {"authorization": f"Bearer {planted.known['web token']}"}
     document["recording"] = {"path": "recording.db"}
-    # Nothing here is about being late: a busy machine must not make the daemon hold itself to be blind.
+    # A busy machine must not make the daemon discard its data as late.
     unhurried = {"request_timeout": "8s", "freshness": "10s", "late": "15s", "lease": "30s"}
     document["timing"] |= {"poll": "1s", "cycle": "0.5s"} | unhurried
 
 
 def remember(site: Site, form: str) -> None:
-    """Keep what is to be kept in ConfigMaps and a Lease in one run and in a file in the other."""
+    """Store the state in ConfigMaps and a Lease in one run, and in a file in the other."""
     cluster = {"namespace": NAMESPACE, "kubeconfig": str(site.folder / "management.kubeconfig")}
     site.document["store"] = {"kubernetes": cluster} if form == "json" else {"sqlite": str(site.store)}
 
 
 def announce(planted: Planted, site: Site, form: str, url: str) -> None:
-    """Have everybody told of everything at ``url``, each with a secret of their own."""
+    """Point every receiver at ``url``, each with its own secret."""
     slack = planted.file(f"{form} slack url", content=f"{url}/services/T0/B0/{{}}")
     site.document["alertmanager"] = {"urls": [url], "token_file": planted.file(f"{form} alertmanager token")}
     site.document["notify"] = {
@@ -127,7 +127,7 @@ def announce(planted: Planted, site: Site, form: str, url: str) -> None:
 
 
 def sign_in(planted: Planted, served: Served, site: Site) -> None:
-    """Sign in at GitHub by an App in one run and by a token in the other."""
+    """Authenticate as a GitHub App in one run, and with a token in the other."""
     connection = site.document["github"]["acme"]
     if site.document["log"]["format"] == "json":
         connection.pop("token_file")
@@ -150,7 +150,7 @@ def everything_read(status: StatusDocument) -> bool:
 
 
 def story(served: Served, site: Site, planted: Planted) -> None:
-    """Everything well, then refused, repeated to our face, failing, and a failover."""
+    """Play a healthy period, rejected credentials, errors that echo them, server errors and a failover."""
     site.until(everything_read, LONG)
     secret = planted.known.get("github token", "ghs_planted0123456789")
     payload = json.dumps({"message": f"Bad credentials: {secret}, and {planted.known[f'{HOME} token']} too"})
@@ -164,7 +164,7 @@ def story(served: Served, site: Site, planted: Planted) -> None:
 
 
 def served_pages(site: Site) -> Surfaces:
-    """What the daemon serves to those who may read it, and to those who may not."""
+    """Return the daemon's responses to authorized and unauthorized clients."""
     paths = ("/", "/metrics", "/healthz", "/readyz", "/api/v1/status", "/api/v1/history", "/api/v1/openapi.json")
     answers: dict[str, Any] = {
         path: httpx.get(f"{site.url}{path}", headers=site.headers, timeout=TIMEOUT, verify=PLAIN) for path in paths
@@ -215,7 +215,7 @@ def commands(site: Site) -> Surfaces:
 
 
 def left_behind(site: Site) -> Surfaces:
-    """Logs, store and recording, as they lie on the disk and unpacked."""
+    """Return logs, store and recording, both raw and decompressed."""
     found = {path.name: path.read_bytes() for path in site.folder.glob("*.log")}
     for path in site.folder.glob("*.db*"):
         found[path.name] = path.read_bytes()
@@ -249,7 +249,7 @@ def reprs(site: Site) -> Surfaces:
 
 def test_no_output_contains_a_secret(planted: Planted, surfaces: Surfaces) -> None:
     payload = {name: sorted(planted.found_in(content)) for name, content in surfaces.items()}
-    # PagerDuty wants its key in the message: it has to be found there, and nowhere else.
+    # PagerDuty requires its key in the message, so it must appear there and nowhere else.
     assert {name: found for name, found in payload.items() if found} == {"pagerduty": ["console pagerduty key"]}
 
 
@@ -267,8 +267,8 @@ def test_search_covers_all_output(planted: Planted, surfaces: Surfaces) -> None:
     assert any(name.startswith("app key") for name in planted.known)
 
 
-def test_the_scan_reads_what_is_packed(surfaces: Surfaces) -> None:
-    """What is compressed, or written as others want it, would hide a secret as well as it hides a name."""
+def test_search_reads_compressed_and_encoded_output(surfaces: Surfaces) -> None:
+    """Compression or encoding would hide a secret, just as it hides the pool's name."""
     packed = ("configmaps", "state.db, unpacked", "recording.db, unpacked", "recording, read", "config show")
     public = {**dict.fromkeys(packed, POOL), "json: /metrics": POOL, "traces": HOME, "leases": "holderIdentity"}
     assert [name for name, text in public.items() if text.encode() not in surfaces[name]] == []

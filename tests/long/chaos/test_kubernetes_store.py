@@ -1,4 +1,4 @@
-"""The same stories with the state in ConfigMaps and a Lease, where each replica has a way of its own to it."""
+"""Chaos stories with the state in ConfigMaps and a Lease; each replica has its own connection."""
 
 from pathlib import Path
 
@@ -41,7 +41,7 @@ async def test_a_replica_without_the_store_stops_and_the_other_one_continues(tmp
 
 
 async def test_judge_identifies_the_lease_holder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One that takes itself for the leader for ever writes on a fence that was opened, and is found out."""
+    """A replica that ignores the lease writes to a reopened gate, and the judge detects it."""
     system = await led(tmp_path)
     await system.ask(Verb.FAILOVER, to=AWAY)
     await system.run(60)
@@ -58,7 +58,7 @@ async def _leads(_self: KubernetesLease) -> bool:
 
 
 @pytest.mark.parametrize("seed", ["k-1", "k-2"])
-async def test_a_story(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: str) -> None:
+async def test_random_story_breaks_no_invariant(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: str) -> None:
     figures = Figures()
     monkeypatch.setattr(story, "APART", {name: (200, play) for name, (_, play) in story.APART.items()})
     await story.Story(tmp_path, seed, figures, rounds=1, remembers=ConfigMaps).play()

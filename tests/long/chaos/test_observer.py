@@ -1,4 +1,4 @@
-"""Each counter of the report rises when what it counts has happened, and stays at 0 with the whole engine."""
+"""Each counter of the chaos report rises with its event, and stays at 0 with unmodified code."""
 
 from collections.abc import Awaitable, Callable
 from pathlib import Path
@@ -49,15 +49,15 @@ async def switched_over(system: JudgedSystem, _observer: Observer) -> None:
     await system.run(60)
 
 
-async def test_both_gates_closed_by_the_daemon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_closing_both_gates_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not (await watched(tmp_path, switched_over)).failed
-    # The request that opens the target says that it did, and did not.
+    # The request that opens the target reports success without any effect.
     monkeypatch.setattr(Judge, "open_clusters", lambda self: self.gate_view.open() - {AWAY})
     figures = await watched(tmp_path, switched_over)
     assert (figures.broken["S4"], figures.failed) == (1, True)
 
 
-async def test_both_shut_by_a_request_that_landed_late(tmp_path: Path) -> None:
+async def test_closing_both_gates_by_a_late_request_is_counted(tmp_path: Path) -> None:
     async def scene(system: JudgedSystem, observer: Observer) -> None:
         system.fates += [(Fate.DELIVERED, 0.0), (Fate.LATE, 240.0)]
         await switched_over(system, observer)
@@ -69,7 +69,7 @@ async def test_both_shut_by_a_request_that_landed_late(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("known", [True, False], ids=["known cause", "unknown cause"])
-async def test_an_edit_that_is_lost(tmp_path: Path, *, known: bool) -> None:
+async def test_lost_edit_is_counted(tmp_path: Path, *, known: bool) -> None:
     async def scene(system: JudgedSystem, observer: Observer) -> None:
         theirs = system.world.github.add_repository("theirs").id
         system.edit(HOME, repository=theirs)
@@ -100,7 +100,7 @@ async def test_edit_that_is_kept_or_lost_with_a_late_request(tmp_path: Path) -> 
 
 
 async def sampled(system: JudgedSystem, observer: Observer) -> None:
-    """A fault that alone ails, sampled until long past the bound."""
+    """Sample a single fault until long after the time limit."""
     system.fault("region_dark", HOME)
     end = system.clock.now() + observer.bound + 60.0
     while system.clock.now() < end:
@@ -108,14 +108,14 @@ async def sampled(system: JudgedSystem, observer: Observer) -> None:
         observer.sample((await system.store.pools())[POOL], 1e6, leads=True, held=False)
 
 
-async def test_a_switch_that_is_missed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_missed_switch_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert (await watched(tmp_path / "whole", sampled)).missed == 0
     monkeypatch.setattr(SwitchStarter, "begin", _begins_nothing)
     figures = await watched(tmp_path / "broken", sampled)
     assert (figures.missed, figures.failed) == (1, True)
 
 
-async def test_a_wrong_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_wrong_switch_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async def scene(system: JudgedSystem, _observer: Observer) -> None:
         system.fault("status_incident")
         await system.run(60)
@@ -128,7 +128,7 @@ async def test_a_wrong_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     assert (figures.wrong, figures.other, figures.failed) == (1, 0, True)
 
 
-async def test_another_rule_that_is_broken(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_violation_of_another_rule_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     broken.SAME_EPOCH(monkeypatch)
 
     async def scene(system: JudgedSystem, observer: Observer) -> None:
@@ -142,8 +142,8 @@ async def test_another_rule_that_is_broken(tmp_path: Path, monkeypatch: pytest.M
     assert (figures.broken, figures.other, figures.failed) == ({"S1": 1}, 1, True)
 
 
-async def test_fleet_that_does_not_settle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A whole story whose switches never get anywhere."""
+async def test_fleet_that_does_not_settle_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A story whose switches never complete."""
     monkeypatch.setattr(story, "TIMEOUT", 200.0)
     monkeypatch.setattr(story, "EVENTS", {"a person gives a command": (1, _asked)})
     for name, unconverged in (("whole", 0), ("broken", 1)):
@@ -167,7 +167,7 @@ async def _stands_still(_self: Executor, intent: Intent, *_where: object) -> Int
 
 
 @pytest.mark.parametrize("kind", [MovingRig, VariableRig])
-async def test_the_judge_sees_the_other_gates(tmp_path: Path, kind: type[MovingRig | VariableRig]) -> None:
+async def test_judge_supports_every_gate_strategy(tmp_path: Path, kind: type[MovingRig | VariableRig]) -> None:
     system = JudgedSystem(tmp_path, kind=kind)
     system.start()
     await system.run(300)

@@ -1,4 +1,4 @@
-"""The outside judge on a switch that leaves its source after a fault was healed: for whom does it last?"""
+"""How the judge rates a failover that starts after the fault was fixed, while jobs may still be stuck."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +17,7 @@ WAITED: dict[str, tuple[float | None, bool]] = {
     "jobs wait since what it did was to be seen": (LINGER, True),
     "a job has started since": (LINGER + 1.0, False),
 }
-"""Seconds after the healing since when jobs wait in vain; whether the source may be left."""
+"""Seconds after the fix from which jobs are stuck, and whether a failover is justified."""
 
 
 @pytest.mark.parametrize("name", WAITED)
@@ -36,7 +36,7 @@ async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> N
 
 
 async def beginning(folder: Path) -> Beginning:
-    """A failover of a system, as the judge was shown it."""
+    """Return the start of a failover as the judge sees it."""
     system = JudgedSystem(folder)
     system.start()
     await system.run(300.0)
@@ -52,7 +52,7 @@ async def beginning(folder: Path) -> Beginning:
     return Beginning(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), system.clock.now())
 
 
-async def test_the_judge_reads_at_github_where_jobs_wait(tmp_path: Path) -> None:
+async def test_judge_reads_queued_jobs_from_github(tmp_path: Path) -> None:
     system = JudgedSystem(tmp_path, {"mode": "observe"})
     system.start()
     await system.run(300.0)

@@ -1,4 +1,4 @@
-"""What the lease guard is worth, by an exhaustive walk; the docs page on promises stands on this table."""
+"""An exhaustive search of what the lease guard prevents; the documented guarantees depend on this table."""
 
 import pytest
 from support.proof.fencing import Rules, explore
@@ -18,14 +18,14 @@ from support.proof.fencing import Rules, explore
     ],
 )
 def test_a_stale_write_lands_last_only_where_the_rules_allow_it(rules: Rules, *, holds: bool) -> None:
-    """Bounded, then repaired: the last case is why gates are read back and driven again."""
+    """The last case is why gates are read back and corrected."""
     result = explore(rules)
     assert result.holds is holds, " / ".join(result.story)
     assert result.states > 1000
 
 
 def test_the_shortest_failing_story_is_printed() -> None:
-    """A violation comes with its story, so that a broken rule can be read and not only counted."""
+    """A violation is printed with the steps that lead to it."""
     story = explore(Rules(lease_guard=False)).story
     assert story[0].endswith("acquires")
     assert story[-1] == "epoch 1 lands"

@@ -1,4 +1,4 @@
-"""A request of a switch meets its fate, before every kind of gate; the next leader then finishes the switch, once."""
+"""A request of a switch fails in each way, for every kind of gate; the next leader completes it once."""
 
 from pathlib import Path
 
@@ -13,7 +13,7 @@ from monitor.model.switch import Outcome
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 FATES = [(Fate.LOST, 0.0), (Fate.ANSWER_LOST, 0.0), (Fate.LATE, 25.0), (Fate.LAST, 0.0), (Fate.LAST_BUT_LANDS, 0.0)]
 WRITES = {Rig: 2, MovingRig: 2, VariableRig: 1}
-"""The kinds of gates, and how many writes a switch makes there: each fate meets one of them, in turn."""
+"""Number of writes in a switch by kind of gate; each kind of failure hits each write in turn."""
 
 CASES = [(kind, 1 + at % writes, fate) for kind, writes in WRITES.items() for at, fate in enumerate(FATES)]
 

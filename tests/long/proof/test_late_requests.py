@@ -1,4 +1,4 @@
-"""A request that GitHub carries out long after its sender has given it up, when its switch is over."""
+"""Requests that GitHub applies long after their timeout, when their switch has ended."""
 
 from pathlib import Path
 
@@ -16,7 +16,7 @@ LATE = 240.0
 
 
 async def there_and_back(folder: Path) -> JudgedSystem:
-    """A switch whose request to shut its source is under way still, and that was taken back since."""
+    """Undo a switch whose request to close the source is still in flight."""
     system = JudgedSystem(folder)
     system.start()
     await system.run(300.0)
@@ -28,7 +28,7 @@ async def there_and_back(folder: Path) -> JudgedSystem:
 
 
 async def ended(system: JudgedSystem, request: str) -> str:
-    """The switch that a request began, once it has ended well."""
+    """Return the switch that a request started, once it has succeeded."""
     for _ in range(40):
         if (found := await system.answered(request)).state is RequestState.DONE:
             break
@@ -42,7 +42,7 @@ async def landed(system: JudgedSystem) -> None:
         await system.run(5.0)
 
 
-async def test_a_gate_that_our_own_late_request_shut_is_opened_again(tmp_path: Path) -> None:
+async def test_gate_closed_by_the_daemons_late_request_is_reopened(tmp_path: Path) -> None:
     system = await there_and_back(tmp_path)
     await landed(system)
     assert system.judge.open_clusters() == set()
@@ -55,7 +55,7 @@ async def test_a_gate_that_our_own_late_request_shut_is_opened_again(tmp_path: P
     assert "gate opened again" in events
 
 
-async def test_a_gate_shut_by_others_needs_an_operator(tmp_path: Path) -> None:
+async def test_externally_closed_gate_needs_an_operator(tmp_path: Path) -> None:
     system = JudgedSystem(tmp_path)
     system.start()
     await system.run(300.0)
@@ -84,7 +84,7 @@ async def test_repeated_late_requests_need_an_operator(tmp_path: Path) -> None:
 
 
 async def fenced_late(folder: Path, *, killed: bool = False) -> JudgedSystem:
-    """A fence that a user opened was put back by a request that is under way still; then people went back there."""
+    """Fail back to a member while the request that restores its fence is still in flight."""
     system = JudgedSystem(folder)
     system.start()
     await system.run(300.0)
@@ -105,7 +105,7 @@ async def fenced_late(folder: Path, *, killed: bool = False) -> JudgedSystem:
 
 
 @pytest.mark.parametrize("killed", [False, True], ids=["by whoever sent it", "by its successor"])
-async def test_a_gate_that_a_late_fence_of_ours_shut_is_opened_again(tmp_path: Path, *, killed: bool) -> None:
+async def test_gate_closed_by_a_late_fence_is_reopened(tmp_path: Path, *, killed: bool) -> None:
     system = await fenced_late(tmp_path, killed=killed)
     await landed(system)
     await system.run(60.0)

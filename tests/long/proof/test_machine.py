@@ -1,8 +1,8 @@
-"""Random stories over whole daemons, judged from outside: faults, dead processes, lost requests, other people's hands.
+"""Random stories of faults, crashes, lost requests and external changes, judged from outside the daemons.
 
-Hypothesis tells the stories and makes a failing one short. Those of every day are few and always the same, and each
-kind must have seen at least what its floor says; ``ARC_MONITOR_PROOF=long`` tells up to ten times more, twice as long,
-at random, and begins no further round of a kind once its share of ``ARC_MONITOR_PROOF_MINUTES`` is over.
+Hypothesis generates and shrinks the stories. By default they are few and fixed, and each kind must reach its coverage
+floor. ``ARC_MONITOR_PROOF=long`` generates up to ten times as many, twice as long and at random. It starts no further
+round of a kind after its share of ``ARC_MONITOR_PROOF_MINUTES``.
 """
 
 import os
@@ -41,7 +41,7 @@ ROUNDS = 10 if LONG else 1
 
 
 class Everything(Processes, Mishaps, People, Failovers):
-    """Whatever there is, in any order."""
+    """All events, in any order."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Kind:
 
     Attributes:
         begin: makes one.
-        stories: how many are told every day, and in how many steps.
+        stories: how many are run by default, and with how many steps.
         floor: what must have been seen in all of them together, at least.
     """
 
@@ -72,7 +72,7 @@ CRASHES = {
     Phase.ROLLING_BACK: (Fate.REFUSED,),
     Phase.NEEDS_HUMAN: (Fate.DELIVERED, Fate.REFUSED),
 }
-"""The phases of a running switch in which a process may die, with the fates of the requests that lead there."""
+"""The phases of a switch in which a process may crash, with the request failures that lead there."""
 
 ASKED = {
     Verb.SWITCHOVER: {"by hand: switchover": 1},
@@ -82,7 +82,7 @@ ASKED = {
     Verb.DRILL: {"by hand: drill": 1},
     Verb.OVERFLOW: {"by hand: overflow": 1, "by hand: overflow-end": 1},
 }
-"""What a person asks for first, and the switches that come of it."""
+"""An operator's first request, and the resulting switches."""
 
 KINDS = {
     "everything": Kind(partial(Everything, OFTEN), 3, 10),
@@ -126,7 +126,7 @@ KINDS |= {f"asked: {verb}": Kind(partial(Asked, verb), 1, 1, floor) for verb, fl
 KINDS |= {f"held back by {code}": Kind(partial(Held, code), 2, 3, {f"held back by {code}": 2}) for code in HOLDS}
 
 TELLING = {"leaving, and the target is shut on the way", "asked: undo", f"left, killed in {Phase.SHUTTING}"}
-"""The kinds that `make test` tells; `make test-all` tells every one."""
+"""The kinds that `make test` runs; `make test-all` runs all of them."""
 
 
 def profile(kind: Kind) -> settings:
@@ -144,7 +144,7 @@ def profile(kind: Kind) -> settings:
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 @pytest.mark.parametrize("name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in KINDS])
 def test_no_story_breaks_a_rule(name: str) -> None:
-    """Processes that are killed leave half-begun looks at listeners behind; that is what the filter is for."""
+    """Killed processes leave unfinished reads of listener logs behind, hence the warning filter."""
     kind = KINDS[name]
     TALLIES.clear()
     share = time.monotonic() + MINUTES * 60 / len(KINDS)
@@ -163,7 +163,7 @@ def test_every_block_has_its_story() -> None:
 
 
 def test_coverage_floors_include_the_essential_cases() -> None:
-    """Told every day: automatic switches, every kind of a person's, a death in every phase, every fate of a request."""
+    """The default run covers automatic and manual switches, a crash in every phase, and every request failure."""
     floors = sum((Counter(kind.floor) for kind in KINDS.values()), Counter())
     assert floors["automatic: failover"] >= 15
     wanted = [f"killed in {phase}" for phase in CRASHES] + [f"a request was {fate}" for fate in Fate]

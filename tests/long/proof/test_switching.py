@@ -1,4 +1,4 @@
-"""Every state of a switch, walked: none without an open gate, none without an end, and just the table's edges."""
+"""Every state of a switch has an open gate, reaches an end, and has exactly the table's transitions."""
 
 import pytest
 from support.proof.switching import Edge, walk
@@ -7,7 +7,7 @@ from monitor.decide.phases import TABLE, Event
 from monitor.model.switch import Course, Phase
 
 OF_POOLS = {Event.FAULT_SEEN, Event.FAULT_CONFIRMED, Event.PROPOSED, Event.REVERTED, Event.CLEARED}
-"""Of a pool and no switch: told again each cycle, or of a fence. ``tests/unit/act/test_enforce.py`` has the fences."""
+"""Phases of a pool without a switch; ``tests/unit/act/test_enforce.py`` covers those of fences."""
 
 
 @pytest.mark.parametrize("course", list(Course))

@@ -167,7 +167,7 @@ CASES = {
 
 
 @pytest.mark.parametrize(("fleet", "troubles", "actions", "mistakes"), CASES.values(), ids=CASES)
-def test_mistakes(fleet, troubles, actions, mistakes, tmp_path):
+def test_each_kind_of_mistake_is_counted(fleet, troubles, actions, mistakes, tmp_path):
     assert Script(tmp_path, Timeline(FLEET[fleet], 7, tuple(troubles))).play(actions) == mistakes
 
 
@@ -179,7 +179,7 @@ def test_mistakes(fleet, troubles, actions, mistakes, tmp_path):
         (fault("burst", label="linux", jobs=200, repository="web"), "a job waits: burst"),
     ],
 )
-def test_silence_while_users_suffer_is_counted(trouble, what, tmp_path):
+def test_silence_while_jobs_wait_is_counted(trouble, what, tmp_path):
     timeline = Timeline(FLEET["two, few slots"], 7, (trouble,))
     assert Script(tmp_path, timeline).play({}) == []
     script = Script(tmp_path, timeline, silent=True)

@@ -1,4 +1,4 @@
-"""A short row of random timelines, the same every day; ``make soak`` runs a long one."""
+"""A few random timelines with a fixed seed; ``make soak`` runs many."""
 
 from pathlib import Path
 

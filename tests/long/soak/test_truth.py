@@ -1,4 +1,4 @@
-"""What the judge takes for true is true: held to the jobs that really start."""
+"""The judge's assumptions match the jobs that start in the simulator."""
 
 from pathlib import Path
 from typing import Any
@@ -53,9 +53,7 @@ ALL_THE_SAME: dict[str, Any] = {"cluster": HOME, "scale_set": "linux"}
         ("queue_url_empty", {}, False),
     ],
 )
-def test_only_members_that_serve_start_jobs(
-    fault: str, arguments: dict[str, Any], serves: bool, tmp_path: Path
-) -> None:
+def test_only_working_members_start_jobs(fault: str, arguments: dict[str, Any], serves: bool, tmp_path: Path) -> None:
     rig = SoakRig(tmp_path, seed=5, fleet=TWO)
     truth = Truth(rig.world, TWO)
     let(rig, 180.0)
@@ -99,7 +97,7 @@ def test_a_job_that_a_second_installation_has_accepted_waits_for_the_member(tmp_
     assert Truth(rig.world, TWO).longest_wait("linux", rig.clock.now()) > 180.0
 
 
-def test_the_successor_of_a_hanging_listener_serves(tmp_path: Path) -> None:
+def test_replacement_of_a_hanging_listener_starts_jobs(tmp_path: Path) -> None:
     rig = SoakRig(tmp_path, seed=5, fleet=TWO)
     let(rig, 180.0)
     rig.world.faults.start("conflict_everywhere")

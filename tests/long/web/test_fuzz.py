@@ -1,4 +1,4 @@
-"""The API as strangers ask it: schemathesis makes requests from its own description, good ones and bad ones."""
+"""Fuzz the API with valid and invalid requests that schemathesis generates from its description."""
 
 from pathlib import Path
 from typing import Any
@@ -24,7 +24,7 @@ def served(file: Path | None = None) -> object:
 
 
 def operations(schema: Any) -> list[Any]:
-    """Return what can be asked; schemathesis' own plugin for pytest would be loaded for every test run."""
+    """Return the API's operations; schemathesis' pytest plugin is not used, as every test run would load it."""
     return [pytest.param(one.ok(), id=one.ok().label) for one in schema.get_all_operations()]
 
 
