@@ -1,7 +1,7 @@
-"""Judgements that were broken on purpose, one rule each, and the scenario file or case that must notice.
+"""Mutants of ``assess`` and ``decide``, each with the rule that it breaks and what must catch it.
 
-The scenario is played through the whole daemon, so that what is noticed is what a user would meet: a switch that must
-not be, a page for nothing, or a problem that goes unreported.
+A scenario runs the whole daemon, so it shows what a user would see: a wrong switch, a needless page, or a problem that
+goes unreported.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -12,9 +12,6 @@ from typing import Any
 import pytest
 from support.assess.values import START, Daemon, cluster_obs, observer, snapshot
 from support.decide.scene import EU, NOW, US, Scene, pool, verdict
-from unit.assess.test_assess_clusters import TestControlPlaneOverloaded, TestRegionDark
-from unit.assess.test_assess_duplicates import TestDuplicates
-from unit.assess.test_assess_sessions import TestRecognition
 
 from monitor.assess import (
     checks,
@@ -49,14 +46,15 @@ Case = Callable[[], None]
 
 @dataclass(frozen=True)
 class Mutant:
-    """One broken judgement.
+    """One deliberate defect, with exactly one of ``scenario``, ``case`` and ``test``.
 
     Attributes:
         rule: what must hold.
-        broken: how it does not.
+        broken: how it is violated.
         patch: breaks it.
-        scenario: id of the scenario file that fails then; empty where a case of the pure core does.
-        case: fails, where no scenario is named.
+        scenario: id of the scenario file that then fails.
+        case: a function that then fails.
+        test: node id of the unit test that then fails.
     """
 
     rule: str
@@ -64,12 +62,7 @@ class Mutant:
     patch: Patch
     scenario: str = ""
     case: Case | None = None
-
-    @property
-    def row(self) -> str:
-        """For the docs page."""
-        by = f"scenario {self.scenario}" if self.case is None else f"`{self.case.__name__}`"
-        return f"| {self.rule} | {self.broken} | {by} |"
+    test: str = ""
 
 
 def _set(target: str, value: object) -> Patch:
@@ -104,7 +97,7 @@ def _without_rules(*removed: Rule) -> Patch:
 
 
 def _changed(rule: Rule, change: Callable[[Finding], Finding]) -> Patch:
-    """A rule whose findings say something else."""
+    """Return a patch that changes the findings of a rule."""
 
     def find(view: View) -> Iterator[Finding]:
         return (change(finding) for finding in rule.find(view))
@@ -114,7 +107,7 @@ def _changed(rule: Rule, change: Callable[[Finding], Finding]) -> Patch:
 
 
 def _impact_anyhow(rule: Rule) -> Patch:
-    """A rule that asks for a switch and claims that users feel it, by two paths, whatever it saw."""
+    """Return a patch with which a rule always asks for a switch, and reports user impact from two paths."""
 
     def change(finding: Finding) -> Finding:
         seconded = replace(finding.evidence[0], path=Way.GITHUB)
@@ -155,7 +148,7 @@ def _anything(view: View, cluster: Any) -> Any:
 
 
 def _missing_is_none(patch: pytest.MonkeyPatch) -> None:
-    """What was not read is taken for an empty list."""
+    """Treat a list that was not read as empty."""
     whole = matching.match
 
     def match(observation: Any, members: Iterable[Member]) -> Any:
@@ -177,7 +170,7 @@ def stale_observation_is_ignored() -> None:
 
 
 def _offline_is_gone(patch: pytest.MonkeyPatch) -> None:
-    """An offline runner was online before."""
+    """Treat every offline runner as one that has been online."""
     whole = github_memory._fold_group
 
     def fold(was: Any, counts: Any, at: float, max_gap: float) -> Any:
@@ -201,7 +194,7 @@ def _at_once(patch: pytest.MonkeyPatch) -> None:
 
 
 def _pauses_count(patch: pytest.MonkeyPatch) -> None:
-    """What comes and goes is taken for one long fault."""
+    """Treat intermittent failures as one long outage."""
     whole = verdicts._count
 
     def count(track: Any, seen: Any, observed_at: float, now: float, limits: Any) -> Any:
@@ -269,12 +262,6 @@ def a_fenced_member_is_no_target() -> None:
     assert _decided(scene) is not DecisionKind.SWITCH
 
 
-def duplicate_needs_approval() -> None:
-    TestDuplicates().test_failover_needs_approval_if_a_duplicate_may_be_running_jobs(
-        losing=False, reaction=Reaction.PROPOSE, hangs=True
-    )
-
-
 def _decided(scene: Scene) -> DecisionKind:
     return decide(scene.fleet, scene.assessment, scene.with_states(), NOW)["linux"].kind
 
@@ -311,26 +298,9 @@ def _unknown_is_ready(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(Readiness, "ready", property(lambda self: all(one.passed is not False for one in self.checks)))
 
 
-def outage_is_not_confirmed_too_early() -> None:
-    TestRegionDark().test_outage_is_confirmed_on_time()
-
-
-def one_failed_request_is_not_an_outage() -> None:
-    TestRegionDark().test_one_failed_request_neither_confirms_nor_resets_an_outage()
-
-
-def finished_runners_are_not_an_outage() -> None:
-    TestControlPlaneOverloaded().test_failover_follows_once_the_last_runner_has_ended()
-
-
-def standby_outage_only_alerts() -> None:
-    TestRegionDark().test_standby_outage_only_alerts()
-
-
-def a_stale_session_asks_for_no_switch() -> None:
-    TestRecognition().test_named_within_two_polls_by_uids_alone()
-
-
+_CLUSTERS = "tests/unit/assess/test_assess_clusters.py"
+_DUPLICATES = "tests/unit/assess/test_assess_duplicates.py"
+_SESSIONS = "tests/unit/assess/test_assess_sessions.py"
 MUTANTS = (
     Mutant("a scale set that scales to zero is healthy", "zero runners count as stuck", _zero_is_bad, "F11"),
     Mutant("401, 403 and UNKNOWN are no outage", "denied access counts as an outage", _unknown_is_bad, "F3"),
@@ -369,7 +339,7 @@ MUTANTS = (
         "a fault must last",
         "the first poll confirms it",
         _at_once,
-        case=outage_is_not_confirmed_too_early,
+        test=f"{_CLUSTERS}::TestRegionDark::test_outage_is_confirmed_on_time",
     ),
     Mutant(
         "short outages are not confirmed",
@@ -405,7 +375,7 @@ MUTANTS = (
         "a stale session is given its grace",
         "it is a fault at once",
         _impact_anyhow(STALE_SESSION),
-        case=a_stale_session_asks_for_no_switch,
+        test=f"{_SESSIONS}::TestRecognition::test_conflict_is_detected_within_two_polls_from_pod_uids_alone",
     ),
     Mutant("a target is proven ready", "any member will do", _any_target, "F6"),
     Mutant(
@@ -419,7 +389,7 @@ MUTANTS = (
         "a closed member is not failed over",
         "an unhealthy standby triggers a failover",
         lambda patch: patch.setattr(grading, "_graded", lambda *arguments: arguments[3]),
-        case=standby_outage_only_alerts,
+        test=f"{_CLUSTERS}::TestRegionDark::test_standby_outage_only_alerts",
     ),
     Mutant(
         "two automatic switches keep their distance",
@@ -449,13 +419,13 @@ MUTANTS = (
         "one failed request proves nothing",
         "it is an outage at once",
         _set("monitor.assess.view.ClusterView.missed", property(lambda _: False)),
-        case=one_failed_request_is_not_an_outage,
+        test=f"{_CLUSTERS}::TestRegionDark::test_one_failed_request_neither_confirms_nor_resets_an_outage",
     ),
     Mutant(
         "runners that end with their jobs prove no dead region",
         "no online runner means an outage",
         _set("monitor.assess.outages.outlived_api", outages.still_online),
-        case=finished_runners_are_not_an_outage,
+        test=f"{_CLUSTERS}::TestControlPlaneOverloaded::test_failover_follows_once_the_last_runner_has_ended",
     ),
     Mutant(
         "the member that stays open is healthy",
@@ -467,7 +437,7 @@ MUTANTS = (
         "a duplicate that may run jobs prevents failover",
         "duplicates are ignored",
         _set("monitor.assess.grading.doubled", lambda *_: False),
-        case=duplicate_needs_approval,
+        test=f"{_DUPLICATES}::TestDuplicates::test_failover_needs_approval_if_a_duplicate_may_be_running_jobs",
     ),
 )
-"""Every rule that keeps a judgement from doing harm, broken once."""
+"""One mutant for each rule that prevents a harmful decision."""

@@ -1,25 +1,33 @@
-"""A rule that no broken engine trips is untested: each mutant is caught, and the whole engine passes the same story."""
+"""Each mutant of the switching code is caught by a story or test that the real code passes."""
 
 from pathlib import Path
 
 import pytest
 from long.proof.mutants import MUTANTS, Mutant
+from support.mutation import assert_caught
 from support.paths import ROOT
 from support.proof.beginnings import Broken
 from support.proof.rules import RULES
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 PAGE = "docs/development/testing.md"
+BY_TEST = [mutant for mutant in MUTANTS if isinstance(mutant.caught_by, str)]
+BY_STORY = [mutant for mutant in MUTANTS if mutant not in BY_TEST]
 
 
-@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda one: one.name)
-async def test_a_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("mutant", BY_TEST, ids=lambda mutant: mutant.name)
+def test_mutant_is_caught_by_its_unit_test(mutant: Mutant) -> None:
+    assert_caught(mutant.caught_by, Mutant.__module__, MUTANTS.index(mutant))
+
+
+@pytest.mark.parametrize("mutant", BY_STORY, ids=lambda mutant: mutant.name)
+async def test_mutant_is_caught_by_its_story(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "whole").mkdir()
     (tmp_path / "broken").mkdir()
-    await mutant.notices(tmp_path / "whole")
+    await mutant.caught_by(tmp_path / "whole")
     mutant.patch(monkeypatch)
     with pytest.raises((AssertionError, pytest.fail.Exception)) as caught:
-        await mutant.notices(tmp_path / "broken")
+        await mutant.caught_by(tmp_path / "broken")
     if isinstance(caught.value, Broken):
         assert caught.value.rule == mutant.rule
 
@@ -37,7 +45,6 @@ def test_the_tests_that_the_page_names_exist() -> None:
 
 
 def test_every_invariant_names_its_test() -> None:
-    """A promise that nothing holds is a wish."""
     page = (ROOT / PAGE).read_text(encoding="utf-8").partition("## Guarantees")[2].partition("##")[0]
     rows = [line.strip("|").split("|") for line in page.splitlines() if line.startswith("| ")][1:]
     assert len(rows) >= 12

@@ -13,9 +13,8 @@ UNIT = ROOT / "deploy" / "systemd" / "arc-monitor.service"
 EXPOSURE = 20
 """Ten times the exposure level that is allowed; systemd calls up to 2.0 OK, and most services are at 9."""
 
-pytestmark = pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd-analyze is not on PATH")
 
-
+@pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd-analyze is not on PATH")
 def test_unit_passes_systemd_analyze(tmp_path: Path) -> None:
     unit = tmp_path / UNIT.name
     # systemd-analyze reports an error if the program does not exist.

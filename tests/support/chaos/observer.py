@@ -154,5 +154,7 @@ class Observer:
         self._alone_since = now if self._alone_since is None else self._alone_since
         if now - self._alone_since > self.bound:
             self._figures.missed += 1
-            self._figures.violations.append(f"missed: {sorted(open_now)} ails with {[one.kind for one in lasting]}")
+            self._figures.violations.append(
+                f"missed: {sorted(open_now)} is affected by {[one.kind for one in lasting]}"
+            )
             self._alone_since = None

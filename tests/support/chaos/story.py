@@ -288,7 +288,7 @@ class Story:
 
 
 EVENTS = {
-    "a cluster falls sick": (30, Story.cluster_fails),
+    "a cluster fails": (30, Story.cluster_fails),
     "a cluster's API goes dark": (6, Story.blinds),
     "GitHub fails": (10, Story.github_fails),
     "all is healed": (8, Story.heals),

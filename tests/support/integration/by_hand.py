@@ -139,7 +139,7 @@ class Breaker(cmd.Cmd):
         self._scene.start(f"github_{name}", **{key: number(value) for key, value in arguments.items()})
 
     def do_well(self, _: str) -> None:
-        """well: everything that is broken at GitHub is mended."""
+        """well: clear every fault of GitHub."""
         for fault in self._scene.github(lambda world: world.faults.active):
             if fault.name.startswith("github_"):
                 self._scene.clear(fault.name)

@@ -246,7 +246,9 @@ def _evidence(it: Beginning) -> None:
             if trouble.kind in FAILURES and trouble.cluster == cluster and trouble.since <= reached:
                 reached = max(reached, _over(it, trouble))
         if reached < it.now:
-            raise Broken("S11", f"{cluster} was left though nothing ailed it for {it.policy.confirm_after:.0f}s")
+            raise Broken(
+                "S11", f"{cluster} was failed over although it had no fault for {it.policy.confirm_after:.0f}s"
+            )
 
 
 def _over(it: Beginning, trouble: Trouble) -> float:
@@ -280,7 +282,7 @@ def _way_back(it: Beginning) -> None:
             if back and 0.0 < left.created_at - other.created_at <= 3600.0:
                 raise Broken("S15", f"went back to {other.target} again, where {other.id} has failed")
     if it.policy.failback is not Failback.AUTO:
-        raise Broken("S15", "went back by itself, which nobody asked for")
+        raise Broken("S15", "failed back automatically without being configured to")
     healthy_since = it.now - it.policy.failback_after
     for cluster in it.intent.target:
         for trouble in _of(it.troubles, cluster):

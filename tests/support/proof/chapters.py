@@ -215,7 +215,7 @@ class PutBack(Story):
         system.fault("region_dark", source)
         assert await system.shut_on_the_way(target, TIMEOUT)
         await system.run_until(self.is_over, TIMEOUT)
-        assert system.judge.open_clusters() == {target}, "L1: what somebody shut on the way was not opened again"
+        assert system.judge.open_clusters() == {target}, "L1: a gate that was closed during the switch was not reopened"
 
 
 class Overflowing(Failovers):
@@ -282,7 +282,7 @@ class People(Story):
         self.do(scenario())
 
     @rule(fates=FATES, doom=DOOM)
-    def drains_what_serves_beside_another(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def drains_and_resumes_the_standby(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
         """Drain the standby, and resume it."""
 
         async def scenario() -> None:
@@ -425,7 +425,7 @@ class Held(Processes):
         leader = self.it.leader
         assert leader is not None
         assert leader.status is not None
-        assert f'code="{self.code}"' in render(leader.status).text.decode(), "L7: no metric tells of it"
+        assert f'code="{self.code}"' in render(leader.status).text.decode(), "L7: no metric reports it"
 
 
 class Returning(Story):

@@ -192,7 +192,7 @@ class Judge:
             before = {one.id for image in intent.before if image.gate.group == group.name for one in image.repositories}
             added, dropped = wanted - group.repositories, group.repositories - wanted
             if not added <= carried | before:
-                raise Broken("S5", f"{group.name} lets {sorted(added - carried - before)} in, whom nobody asked for")
+                raise Broken("S5", f"{group.name} admits {sorted(added - carried - before)} without a request")
             if not dropped <= carried:
                 raise Broken("S5", f"{group.name} drops {sorted(dropped - carried)}, who are none of its business")
 
@@ -360,7 +360,7 @@ class Judge:
                 raise Broken("S18", f"{intent.id} ended and history does not tell")
         epochs = [intents[one].epochs[self.pool] for one in ended if self.pool in intents[one].epochs]
         if epochs != sorted(epochs):
-            raise Broken("S18", f"history tells the epochs {epochs} in another order")
+            raise Broken("S18", f"history has the epochs {epochs} in another order")
 
 
 def _fenced(state: PoolState) -> set[str]:

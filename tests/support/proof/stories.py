@@ -15,7 +15,7 @@ from support.proof.judged_system import CLUSTERS, POOL, JudgedSystem
 from monitor.decide import Situation, decide
 from monitor.model.request import Verb
 from monitor.model.status import Status
-from monitor.model.switch import Outcome, Phase
+from monitor.model.switch import Phase
 from monitor.model.verdict import DecisionKind, Health
 
 T = TypeVar("T")
@@ -70,7 +70,7 @@ class Story(RuleBasedStateMachine):
         assert answers(status, forwards=True) == answers(status, forwards=False), "S20: the order of inputs matters"
         for decision in status.decisions.values():
             explained = decision.blocks or decision.kind in {DecisionKind.SWITCH, DecisionKind.PROPOSE}
-            assert explained or not decision.wanted, f"L7: {decision.sentence} is held back and nobody says why"
+            assert explained or not decision.wanted, f"L7: {decision.sentence} is blocked without a reason"
 
     # Helpers for the chapters.
 
@@ -175,7 +175,6 @@ class Story(RuleBasedStateMachine):
         assert system.landed == landed, "L4: it goes on writing though nothing changes"
         state = (await system.store.pools())[POOL]
         assert state.phase in {Phase.STABLE, Phase.NEEDS_HUMAN}, f"L6: it is still {state.phase}"
-        assert all(one.outcome in {*Outcome, None} for one in await system.switches())
         TALLIES.append(dict(system.tally))
 
 

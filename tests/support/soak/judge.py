@@ -337,7 +337,7 @@ class Judge:
             alone = len(unhealthy) == len(opened)
             for step, due in (("open", alone and (failed or loaded)), ("close", failed)):
                 key = step, pool, cluster
-                self._hold(now, holds=due and not changed, key=key)
+                self._hold(now, holds=due and not changed, key=key)  # a changed symptom restarts the timer
                 self._hold(now, holds=due, key=key)
                 if self._watched(now, *key) > self._limit(step, cluster, now) and not self._asked(
                     claims, pool, cluster

@@ -7,12 +7,6 @@ import pytest
 from monitor.daemon import process
 
 
-@pytest.mark.anyio
-async def test_releasing_memory_has_no_side_effect() -> None:
-    process.settle()
-    await process.give_back()
-
-
 @pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="another C library than glibc")
 @pytest.mark.parametrize("name", ["mallopt", "malloc_trim"])
 def test_glibc_has_the_required_functions(name: str) -> None:

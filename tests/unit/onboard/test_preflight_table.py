@@ -30,7 +30,6 @@ class TestTimeToASwitch:
     def test_time_to_a_switch_mentions_the_operator_if_the_mode_needs_one(self, mode: str, words: str) -> None:
         rows = Found(settings=settings(defaults={"mode": mode})).rows()
         assert words in next(row for row in rows if row.check == "time to a switch").text
-        assert Mode(mode)
 
     def test_mode_that_never_writes_needs_no_write_permission(self) -> None:
         changed = settings(defaults={"mode": "observe"})

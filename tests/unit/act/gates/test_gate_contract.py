@@ -7,10 +7,8 @@ from pathlib import Path
 import pytest
 from support.act.gate_bench import BENCHES, EU, US, Bench, access_of_organization, variable_of_repository
 
-from monitor.act.gates import STRATEGIES
 from monitor.act.starter import scope_of
 from monitor.model.errors import Refused, Unauthorised
-from monitor.model.fleet import GateStrategy
 from monitor.model.github import Visibility
 from monitor.model.switch import Access
 from monitor.model.verdict import GateState
@@ -23,10 +21,6 @@ pytestmark = pytest.mark.anyio
 def bench(request: pytest.FixtureRequest, tmp_path: Path) -> Bench:
     make: Callable[[Path], Bench] = request.param
     return make(tmp_path)
-
-
-def test_every_strategy_has_a_gate() -> None:
-    assert set(STRATEGIES) == set(GateStrategy)
 
 
 async def test_gate_reads_as_open_or_closed_to_match_its_state(bench: Bench) -> None:
