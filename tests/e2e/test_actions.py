@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from support.e2e.paged import FACING, Paged
+from support.e2e.paged import FACING, PagerRig
 from support.e2e.replicas import Replicas
 from support.e2e.rig import AWAY, HOME, SETTLED
 from support.web.phone import PAGE, Phone
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.anyio
 
 @pytest.mark.parametrize("mode", ["observe", "propose"])
 async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: str) -> None:
-    rig = Paged(tmp_path, changes={"defaults": {"mode": mode, "overflow": "never"}})
+    rig = PagerRig(tmp_path, changes={"defaults": {"mode": mode, "overflow": "never"}})
     await rig.run(SETTLED)
     assert rig.link == ""
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -6,7 +6,7 @@ import pytest
 from support.e2e.rig import AWAY, HOME
 from support.harm.hours import with_recommended
 from support.harm.play import RigWithoutForecasts, compare
-from support.truth.judge import Happened, contradictions
+from support.truth.judge import ActualEvents, contradictions
 
 from monitor.demo.scenario import named
 from monitor.demo.scenario.schema import FleetPart
@@ -32,7 +32,7 @@ async def settled(folder: Path, sentinels=EVERY_REPOSITORY, **fleet) -> RigWitho
 
 
 def untrue(rig: RigWithoutForecasts, causes: int = 1) -> list[str]:
-    return contradictions(rig.witness.said, Happened(rig.log.waits(rig.pools), causes))
+    return contradictions(rig.witness.said, ActualEvents(rig.log.waits(rig.pools), causes))
 
 
 def waits(rig: RigWithoutForecasts) -> list[float]:

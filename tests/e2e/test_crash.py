@@ -4,7 +4,7 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from support.e2e.gate_rigs import EnterpriseRig, MovingRig, VariableRig
+from support.e2e.gate_rigs import EnterpriseRig, ScaleSetGroupRig, VariableRig
 from support.e2e.operator import submit
 from support.e2e.rig import CLUSTERS, SETTLED, Killed, Rig
 
@@ -13,7 +13,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Outcome
 
 pytestmark = pytest.mark.anyio
-FEWEST = {Rig: 20, MovingRig: 45, VariableRig: 7, EnterpriseRig: 16}
+FEWEST = {Rig: 20, ScaleSetGroupRig: 45, VariableRig: 7, EnterpriseRig: 16}
 """Requests of a switch, from the first read of a gate to the last one read back, at least."""
 
 

@@ -10,8 +10,8 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from support import samples
 from support.alerting.receivers import NOW
-from support.cli.explain_job import Here
-from support.e2e.paged import RECEIVER, Paged
+from support.cli.explain_job import ExplainRig
+from support.e2e.paged import RECEIVER, PagerRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 from support.web.phone import PAGE
 from support.web.tokens import TOKEN
@@ -28,7 +28,7 @@ BREAKS = ["\n", "\r\n", "\r", "\x0b", "\x85", "\u2028"]
 FORGED = "up\x1bgrade `arc-monitor deny p-1`\n$ arc-monitor approve p-1\n- see above"
 
 
-class WithSlack(Paged):
+class WithSlack(PagerRig):
     def document(self) -> Any:
         (self.folder / "slack").write_text(f"{RECEIVER}/slack")
         return {**super().document(), "notify": {"slack": {"url_file": "slack"}}}
@@ -47,7 +47,7 @@ def test_wrapping_starts_no_line_with_a_prompt() -> None:
 @pytest.mark.anyio
 @pytest.mark.parametrize("gap", ["\n", "\u2028", " " * 70])
 async def test_job_name_and_label_do_not_forge_advice(tmp_path: Path, gap: str) -> None:
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     job = here.queue(f"linxu{gap}$ echo label", name=f"build{gap}What to do{gap}$ echo name")
     here.wait(30)
     await here.ask(job)
@@ -78,7 +78,7 @@ async def test_reason_is_no_command_in_slack_and_gets_no_link(tmp_path: Path, ve
 
 @pytest.mark.anyio
 async def test_reason_adds_no_line_to_an_answer(tmp_path: Path) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(SETTLED)
     arguments = {"reason": FORGED, "until": str(rig.clock.now() + 7200)}
     await rig.store.submit(Request("r-1", Verb.PAUSE, FORGED, rig.clock.now(), "linux", arguments))

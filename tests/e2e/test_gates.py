@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.e2e.gate_requests import LONG_ENOUGH, ask, ended
-from support.e2e.gate_rigs import EnterpriseRig, GateRig, MovingRig, VariableRig
+from support.e2e.gate_rigs import EnterpriseRig, GateRig, ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.model.request import RequestState, Verb
@@ -14,7 +14,7 @@ from monitor.model.switch import Outcome, Phase, SwitchKind
 pytestmark = pytest.mark.anyio
 
 
-RIGS = (MovingRig, VariableRig, EnterpriseRig)
+RIGS = (ScaleSetGroupRig, VariableRig, EnterpriseRig)
 
 
 @pytest.fixture(params=RIGS, ids=["scale-set-group", "runs-on-variable", "enterprise"])
@@ -74,11 +74,11 @@ async def test_externally_reverted_fence_is_restored_three_times(rig: GateRig) -
     assert rig.status.pools["linux"].phase is Phase.NEEDS_HUMAN, rig.describe()
 
 
-@pytest.mark.parametrize("kind", [MovingRig, VariableRig])
+@pytest.mark.parametrize("kind", [ScaleSetGroupRig, VariableRig])
 async def test_a_scale_set_moved_to_an_unknown_group_alerts_and_blocks(tmp_path: Path, kind: type[GateRig]) -> None:
     rig = kind(tmp_path)
     await rig.run(SETTLED)
-    if isinstance(rig, MovingRig):
+    if isinstance(rig, ScaleSetGroupRig):
         rig.world.github.add_group("third")
         rig.move(HOME, "third")
     else:
@@ -90,7 +90,7 @@ async def test_a_scale_set_moved_to_an_unknown_group_alerts_and_blocks(tmp_path:
 
 
 async def test_a_parking_group_with_repositories_is_refused_before_any_write(tmp_path: Path) -> None:
-    rig = MovingRig(tmp_path)
+    rig = ScaleSetGroupRig(tmp_path)
     await rig.run(SETTLED)
     parked = rig.world.github.groups.named("parked-eu")
     assert parked is not None
@@ -100,7 +100,7 @@ async def test_a_parking_group_with_repositories_is_refused_before_any_write(tmp
 
 
 async def test_a_name_that_is_taken_in_the_parking_group_is_refused_before_anything_is_written(tmp_path: Path) -> None:
-    rig = MovingRig(tmp_path)
+    rig = ScaleSetGroupRig(tmp_path)
     await rig.run(SETTLED)
     parked = rig.world.github.groups.named("parked-eu")
     assert parked is not None
@@ -135,7 +135,7 @@ async def test_a_variable_hidden_by_a_repository_is_reported(tmp_path: Path) -> 
 @pytest.mark.parametrize("asked", [False, True])
 async def test_scale_set_deleted_at_github_triggers_failover(tmp_path: Path, *, asked: bool) -> None:
     """Its gate can't be read any more, and no job gets in. Once ARC has registered it again it stays fenced."""
-    rig = MovingRig(tmp_path)
+    rig = ScaleSetGroupRig(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("scale_set_deleted", cluster=HOME, scale_set="linux")
     if asked:
@@ -151,7 +151,7 @@ async def test_scale_set_deleted_at_github_triggers_failover(tmp_path: Path, *, 
 
 async def test_scale_set_in_a_third_group_is_not_mistaken_for_a_deleted_one(tmp_path: Path) -> None:
     """It still gets jobs there, so that not even a forced failover opens another one beside it."""
-    rig = MovingRig(tmp_path)
+    rig = ScaleSetGroupRig(tmp_path)
     await rig.run(SETTLED)
     rig.world.github.add_group("theirs")
     rig.world.github.allow("theirs", "web")

@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from support.e2e.paged import FACING, Paged
+from support.e2e.paged import FACING, PagerRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 from support.store.management import management_store
 from support.web.client import publish
@@ -27,22 +27,22 @@ pytestmark = pytest.mark.anyio
 THREE_REGIONS = {"eu": (HOME,), "us": (AWAY,), "ap": ("ap-south",)}
 
 
-class OnConfigMaps(Paged):
+class OnConfigMaps(PagerRig):
     def make_store(self) -> Store:
         return management_store(ManagementApi("arc-monitor"), self.clock)
 
 
-async def command(rig: Paged, by: str, verb: Verb, target: str = "linux", **arguments: str) -> None:
+async def command(rig: PagerRig, by: str, verb: Verb, target: str = "linux", **arguments: str) -> None:
     request = Request(f"r-{by}-{rig.clock.now()}", verb, by, rig.clock.now(), target, arguments)
     await rig.store.submit(request)
     await rig.run(10)
 
 
-async def pause(rig: Paged, by: str, reason: str, pool: str = "linux", seconds: float = 7200) -> None:
+async def pause(rig: PagerRig, by: str, reason: str, pool: str = "linux", seconds: float = 7200) -> None:
     await command(rig, by, Verb.PAUSE, pool, reason=reason, until=str(rig.clock.now() + seconds))
 
 
-async def buttons(rig: Paged) -> list[str]:
+async def buttons(rig: PagerRig) -> list[str]:
     """Return the links that ``/act`` offers now."""
     publisher = Publisher()
     publish(publisher, await rig.run(5))
@@ -52,15 +52,15 @@ async def buttons(rig: Paged) -> list[str]:
     return [f"{PAGE}/act{link}" for link in phone.content.links if "token=" in link]
 
 
-async def at_plan(rig: Paged, link: str, name: str) -> Phone:
+async def at_plan(rig: PagerRig, link: str, name: str) -> Phone:
     phone = rig.phone()
     await phone.open(link)
     await phone.press(by=name)
     return phone
 
 
-async def outage(folder: Path, mode: str = "observe") -> Paged:
-    rig = Paged(folder, regions=THREE_REGIONS, changes={"defaults": {"mode": mode, "overflow": "never"}})
+async def outage(folder: Path, mode: str = "observe") -> PagerRig:
+    rig = PagerRig(folder, regions=THREE_REGIONS, changes={"defaults": {"mode": mode, "overflow": "never"}})
     await rig.run(SETTLED)
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(1500, lambda _: rig.link)
@@ -92,7 +92,7 @@ async def test_link_is_refused_after_a_failover_by_command(tmp_path: Path) -> No
 
 
 async def test_link_offered_after_an_earlier_switch_works(tmp_path: Path) -> None:
-    rig = Paged(tmp_path, regions=THREE_REGIONS, changes={"defaults": {"mode": "observe"}})
+    rig = PagerRig(tmp_path, regions=THREE_REGIONS, changes={"defaults": {"mode": "observe"}})
     await rig.run(SETTLED)
     await command(rig, "bob", Verb.SWITCHOVER, to=AWAY)
     await rig.run(600, lambda status: not status.running)
@@ -103,7 +103,7 @@ async def test_link_offered_after_an_earlier_switch_works(tmp_path: Path) -> Non
 
 
 async def test_link_is_refused_once_the_outage_is_resolved(tmp_path: Path) -> None:
-    rig = Paged(tmp_path, changes={"defaults": {"mode": "observe"}})
+    rig = PagerRig(tmp_path, changes={"defaults": {"mode": "observe"}})
     await rig.run(SETTLED)
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(1500, lambda _: rig.link)
@@ -123,7 +123,7 @@ async def test_second_denial_names_who_denied(tmp_path: Path) -> None:
 @pytest.mark.parametrize("pool", ["linux", ""])
 @pytest.mark.parametrize(("by", "reason"), [("bob", "rebuilding us-east"), ("ann", "a test")])
 async def test_link_does_not_end_a_newer_pause(tmp_path: Path, pool: str, by: str, reason: str) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(30)
     await pause(rig, "ann", "a test", pool)
     (read,), (unread,) = await buttons(rig), await buttons(rig)
@@ -136,7 +136,7 @@ async def test_link_does_not_end_a_newer_pause(tmp_path: Path, pool: str, by: st
 
 
 async def test_confirmed_plan_does_not_end_a_renewed_pause(tmp_path: Path) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(30)
     await pause(rig, "ann", "a test")
     phone = await at_plan(rig, (await buttons(rig))[0], "Ann")
@@ -146,7 +146,7 @@ async def test_confirmed_plan_does_not_end_a_renewed_pause(tmp_path: Path) -> No
 
 
 async def test_link_names_who_ended_its_pause(tmp_path: Path) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(30)
     await pause(rig, "ann", "a test")
     (link,) = await buttons(rig)
@@ -170,7 +170,7 @@ async def test_used_link_stays_used_after_many_other_requests(tmp_path: Path, re
 
 
 async def test_old_link_shows_neither_name_nor_outcome(tmp_path: Path) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(30)
     await pause(rig, "bob", "a test")
     phone = await at_plan(rig, (await buttons(rig))[0], "Ann")
@@ -183,7 +183,7 @@ async def test_old_link_shows_neither_name_nor_outcome(tmp_path: Path) -> None:
 
 
 async def test_name_of_the_daemon_is_refused(tmp_path: Path) -> None:
-    rig = Paged(tmp_path)
+    rig = PagerRig(tmp_path)
     await rig.run(30)
     await pause(rig, "bob", "a test")
     phone = await at_plan(rig, (await buttons(rig))[0], "ARC-monitor")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from support.e2e.gate_rigs import GateRig, MovingRig, VariableRig
+from support.e2e.gate_rigs import GateRig, ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.observe.github.auth import needed
@@ -88,7 +88,7 @@ CASES = {
     "watch": Case(GroupRig, "observe"),
     "propose by runner groups": Case(GroupRig, "propose"),
     "switch runner groups": Case(GroupRig),
-    "move scale sets": Case(MovingRig),
+    "move scale sets": Case(ScaleSetGroupRig),
     "set a variable": Case(VariableRig),
 }
 WAYS = [(name, app) for name in CASES for app in (False, True)]

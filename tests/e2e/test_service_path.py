@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
-from monitor.model.signal import Path as Way
+from monitor.model.signal import Path as SignalPath
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
@@ -34,14 +34,14 @@ async def test_actions_service_confirms_that_runners_do_not_start(tmp_path: Path
     rig = started(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
-    paths: set[Way] = set()
+    paths: set[SignalPath] = set()
 
     def confirmed(_: object) -> bool:
         assert rig.status is not None
         for finding in rig.status.assessment.findings:
             if finding.code == "RunnersPending" and finding.subject.name == f"linux@{HOME}":
                 paths.update(finding.paths)
-        return {Way.KUBERNETES, Way.SERVICE} <= paths
+        return {SignalPath.KUBERNETES, Way.SERVICE} <= paths
 
     await rig.run(1200.0, confirmed)
 

@@ -8,7 +8,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from support.e2e.full_store import Full
+from support.e2e.full_store import FullDisk
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 async def test_full_disk_blocks_a_switch_until_there_is_room(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    disk = Full(monkeypatch)
+    disk = FullDisk(monkeypatch)
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     disk.full = True
@@ -36,7 +36,7 @@ async def test_full_disk_blocks_a_switch_until_there_is_room(tmp_path: Path, mon
 async def test_switch_waits_while_the_disk_is_full_and_then_resumes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    disk = Full(monkeypatch)
+    disk = FullDisk(monkeypatch)
     begin = SqliteStore.begin
 
     async def last_write(self: SqliteStore, intent: Intent, states: Sequence[PoolState]) -> None:

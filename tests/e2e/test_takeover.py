@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from support.e2e.gate_rigs import MovingRig, SharedRig, VariableRig
+from support.e2e.gate_rigs import ScaleSetGroupRig, SharedRig, VariableRig
 from support.e2e.operator import ask
 from support.e2e.rig import AWAY, HOME, Rig
 
@@ -88,7 +88,7 @@ STORIES = {
     "standby drained": Story(TakeoverOutcome.MANUAL, "us-east was drained by ann (upgrade)", drain_standby),
     "after a failover": Story(TakeoverOutcome.NONE, "If us-east fails now, failover won't be possible. ", fail_over),
     "after the repair": Story(TakeoverOutcome.APPROVAL, "eu-west will open as overflow", fail_over_and_repair),
-    "moved scale sets": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=MovingRig),
+    "moved scale sets": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=ScaleSetGroupRig),
     "a variable": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=VariableRig),
     "a shared gate": Story(TakeoverOutcome.NONE, "Add a scale set for builds in us-east", kind=SharedRig),
     "one region": Story(

@@ -7,7 +7,7 @@ import tarfile
 from contextlib import ExitStack
 
 import pytest
-from support.cli.site import AWAY, HOME, arc_monitor, granted, new_site, new_world, poll
+from support.cli.site import AWAY, HOME, arc_monitor, new_site, new_world, poll, retry_while_refused
 from support.paths import ROOT
 from support.redaction.management import NAMESPACE, management
 
@@ -43,7 +43,7 @@ class Installation:
         return arc_monitor(*arguments, "--config", str(self.site.config), cwd=self.checkout)
 
     def ask(self, *arguments):
-        result = granted(self.run, *arguments, "--yes")
+        result = retry_while_refused(self.run, *arguments, "--yes")
         assert result.code == 0, result
 
     def switches(self):

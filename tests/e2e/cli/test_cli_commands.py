@@ -17,7 +17,18 @@ from typing import Any
 import httpx
 import pytest
 import yaml
-from support.cli.site import AWAY, HOME, TIMEOUT, UNHURRIED, CommandResult, Served, Site, granted, new_site, poll
+from support.cli.site import (
+    AWAY,
+    HOME,
+    LONG_TIMEOUTS,
+    TIMEOUT,
+    CommandResult,
+    ServedWorld,
+    Site,
+    new_site,
+    poll,
+    retry_while_refused,
+)
 
 from monitor.cli.options import Exit
 from monitor.sim.server import held_port
@@ -28,9 +39,9 @@ Here = Callable[..., CommandResult]
 
 
 @pytest.fixture(scope="module")
-def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+def site(served: ServedWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """A daemon that sees everything healthy and ready; tests restore that state."""
-    with new_site(tmp_path_factory.mktemp("site"), served, timing=UNHURRIED) as one:
+    with new_site(tmp_path_factory.mktemp("site"), served, timing=LONG_TIMEOUTS) as one:
         one.start()
         one.ready()
         yield one
@@ -44,7 +55,7 @@ def ask(here: Here, site: Site) -> Here:
 
 
 @pytest.fixture
-def alone(served: Served, tmp_path: Path, here: Here) -> Iterator[tuple[Site, Here]]:
+def alone(served: ServedWorld, tmp_path: Path, here: Here) -> Iterator[tuple[Site, Here]]:
     """A configuration whose daemon does not run, and its commands."""
     with new_site(tmp_path / "alone", served) as one:
         yield one, lambda *arguments: here(*arguments, "--config", str(one.config))
@@ -96,7 +107,7 @@ def test_explain_accepts_every_kind_of_name(ask: Here, subject: str) -> None:
     assert data.code == (Exit.OK if healthy else Exit.UNHEALTHY)
 
 
-def test_explain_exit_status_shows_an_unhealthy_subject(ask: Here, served: Served, site: Site) -> None:
+def test_explain_exit_status_shows_an_unhealthy_subject(ask: Here, served: ServedWorld, site: Site) -> None:
     with served.rule("actions/runner-groups", 500):
         site.until(lambda status: status.github[0].verdict.health != "healthy" or None)
         result = ask("explain", "acme", "--url", site.url)
@@ -166,9 +177,9 @@ def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
     site.until(lambda status: not status.pauses or None)
 
 
-def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: Served) -> None:
+def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: ServedWorld) -> None:
     before = list(served.proxy.writes)
-    result = granted(ask, "switchover", "linux", "--to", AWAY, "--dry-run")
+    result = retry_while_refused(ask, "switchover", "linux", "--to", AWAY, "--dry-run")
     assert (result.code, result.err) == (0, "")
     calls = re.findall(
         r"^  (PUT /orgs/acme/actions/runner-groups/\d+/repositories)  (\{.*?\})  #", result.out, re.MULTILINE
@@ -182,7 +193,7 @@ def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: S
 @pytest.mark.parametrize(
     ("answer", "expected"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "no input"]
 )
-def test_nothing_is_sent_without_confirmation(site: Site, served: Served, answer: str, expected: str) -> None:
+def test_nothing_is_sent_without_confirmation(site: Site, served: ServedWorld, answer: str, expected: str) -> None:
     before = list(served.proxy.writes)
     result = site.run("switchover", "linux", "--to", AWAY, given=answer)
     assert result.code == Exit.REFUSED
@@ -198,7 +209,7 @@ def test_plan_and_prompt_go_to_stderr_with_json_output(site: Site) -> None:
     assert "PUT /orgs/acme" in result.err
 
 
-def test_url_of_another_service_gives_a_one_line_error(here: Here, served: Served, site: Site) -> None:
+def test_url_of_another_service_gives_a_one_line_error(here: Here, served: ServedWorld, site: Site) -> None:
     closed = held_port()
     for url, expected in {
         f"http://127.0.0.1:{closed}": "refused",
@@ -240,8 +251,10 @@ def _ended(process: subprocess.Popen[bytes], terminal: int) -> bool:
     return process.poll() is not None
 
 
-def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, served: Served) -> None:
-    there = granted(ask, "switchover", "linux", "--to", AWAY, "--yes", "--reason", "works on the power", "-o", "json")
+def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, served: ServedWorld) -> None:
+    there = retry_while_refused(
+        ask, "switchover", "linux", "--to", AWAY, "--yes", "--reason", "works on the power", "-o", "json"
+    )
     answer = json.loads(there.out)
     assert (there.code, answer["state"], served.serving()) == (0, "done", {AWAY})
     (switch,) = answer["switches"]
@@ -249,22 +262,22 @@ def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, serv
     assert (report.code, report.err) == (0, "")
     assert switch in report.out
     assert "works on the power" in report.out
-    back = granted(ask, "switchover", "--back", switch, "--yes")
+    back = retry_while_refused(ask, "switchover", "--back", switch, "--yes")
     assert (back.code, served.serving()) == (0, {HOME})
     assert switch in ask("history").out
 
 
-def test_a_forced_failover_is_undone_exactly(ask: Here, served: Served) -> None:
-    plan = granted(ask, "failover", "linux", "--to", AWAY, "--dry-run")
+def test_a_forced_failover_is_undone_exactly(ask: Here, served: ServedWorld) -> None:
+    plan = retry_while_refused(ask, "failover", "linux", "--to", AWAY, "--dry-run")
     assert (plan.code, "  Warning: " in plan.out) == (0, True)
-    there = granted(ask, "failover", "linux", "--to", AWAY, "--yes", "--reason", "fire", "-o", "json")
+    there = retry_while_refused(ask, "failover", "linux", "--to", AWAY, "--yes", "--reason", "fire", "-o", "json")
     (switch,) = json.loads(there.out)["switches"]
     assert served.serving() == {AWAY}
-    back = granted(ask, "undo", switch, "--yes")
+    back = retry_while_refused(ask, "undo", switch, "--yes")
     assert (back.code in {0, Exit.INCOMPLETE}, served.serving()) == (True, {HOME}), back.err
 
 
-def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Served) -> None:
+def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: ServedWorld) -> None:
     before = list(served.proxy.writes)
     drained = ask("drain", AWAY, "--reason", "upgrade", "--for", "1h", "--yes")
     assert drained.code == 0, drained.err
@@ -273,8 +286,8 @@ def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Serv
     assert (resumed.code, "Re-enabled" in resumed.out, served.proxy.writes) == (0, True, before)
 
 
-def test_scheduled_request_is_stored_and_can_be_withdrawn(ask: Here, served: Served) -> None:
-    result = granted(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
+def test_scheduled_request_is_stored_and_can_be_withdrawn(ask: Here, served: ServedWorld) -> None:
+    result = retry_while_refused(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
     (name,) = re.findall(r"arc-monitor deny (r-[0-9a-f]{8})", result.out)
     assert (result.code, "Scheduled for" in result.out) == (0, True)
     assert ask("deny", name).code == 0

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from support.cli.site import AWAY, HOME, CommandResult, Process, Served, Site, members, new_site, poll, pool
+from support.cli.site import AWAY, HOME, CommandResult, Process, ServedWorld, Site, members, new_site, poll, pool
 
 from monitor.cli.options import Exit
 from monitor.model.request import Request, Verb
@@ -86,7 +86,7 @@ SPOILT: tuple[dict[str, Callable[[Site, str], str]], ...] = (
     "spoilt", SPOILT, ids=lambda value: " and".join(spoil.__name__.replace("_", " ") for spoil in value.values())
 )
 def test_local_problem_is_reported_as_no_data(
-    served: Served, tmp_path: Path, spoilt: dict[str, Callable[[Site, str], str]]
+    served: ServedWorld, tmp_path: Path, spoilt: dict[str, Callable[[Site, str], str]]
 ) -> None:
     with new_site(tmp_path, served) as site:
         expected = {name: spoil(site, name) for name, spoil in spoilt.items()}
@@ -116,7 +116,7 @@ def test_local_problem_is_reported_as_no_data(
 
 
 @pytest.mark.full
-def test_second_daemon_on_a_store_follows_and_then_takes_over(served: Served, tmp_path: Path) -> None:
+def test_second_daemon_on_a_store_follows_and_then_takes_over(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         first = site.start()
         site.until(lambda status: status.leader or None)
@@ -138,7 +138,7 @@ def test_second_daemon_on_a_store_follows_and_then_takes_over(served: Served, tm
 
 
 @pytest.mark.full
-def test_expired_request_starts_no_switch(served: Served, tmp_path: Path) -> None:
+def test_expired_request_starts_no_switch(served: ServedWorld, tmp_path: Path) -> None:
     clock = SystemClock()
 
     async def submit() -> None:
@@ -170,7 +170,7 @@ UNUSABLE = {
 
 @pytest.mark.parametrize(("path", "expected"), UNUSABLE.values(), ids=list(UNUSABLE))
 def test_store_that_cannot_be_created_fails_startup(
-    served: Served, tmp_path: Path, here: Callable[..., CommandResult], path: str, expected: str
+    served: ServedWorld, tmp_path: Path, here: Callable[..., CommandResult], path: str, expected: str
 ) -> None:
     with new_site(tmp_path, served, store={"sqlite": path}) as site:
         result = here("run", "--config", str(site.config))
@@ -180,7 +180,7 @@ def test_store_that_cannot_be_created_fails_startup(
 
 
 @pytest.mark.skipif(ROOT, reason="root may read everything")
-def test_unreadable_configuration_gives_a_one_line_error(served: Served, tmp_path: Path) -> None:
+def test_unreadable_configuration_gives_a_one_line_error(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         site.config.chmod(0)
         assert "permission denied: " in site.run("run").line
@@ -188,7 +188,7 @@ def test_unreadable_configuration_gives_a_one_line_error(served: Served, tmp_pat
 
 @pytest.mark.parametrize("listen", ["no-such-host.invalid:9630", "203.0.113.7:9630"])
 def test_unusable_listen_address_fails_startup(
-    served: Served, tmp_path: Path, here: Callable[..., CommandResult], listen: str
+    served: ServedWorld, tmp_path: Path, here: Callable[..., CommandResult], listen: str
 ) -> None:
     with new_site(tmp_path, served, web={"listen": listen}) as site:
         result = here("run", "--config", str(site.config))
@@ -199,7 +199,7 @@ def test_unusable_listen_address_fails_startup(
 
 @pytest.mark.full
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT], ids=["SIGTERM", "SIGINT"])
-def test_sigterm_stops_the_daemon_during_its_start(served: Served, tmp_path: Path, number: signal.Signals) -> None:
+def test_sigterm_stops_the_daemon_during_its_start(served: ServedWorld, tmp_path: Path, number: signal.Signals) -> None:
     with new_site(tmp_path, served) as site:
         daemon: Process = site.start()
         poll(lambda: "monitoring started" in daemon.output(), daemon.output)

@@ -15,10 +15,10 @@ import pytest
 from support.cli.site import (
     AWAY,
     HOME,
+    LONG_TIMEOUTS,
     TIMEOUT,
-    UNHURRIED,
     CommandResult,
-    Served,
+    ServedWorld,
     Site,
     codes,
     new_site,
@@ -40,7 +40,7 @@ SMALL = 60_000
 
 
 @pytest.fixture(scope="module")
-def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+def site(served: ServedWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """A daemon in mode auto that sees everything healthy; tests restore that state."""
     with new_site(tmp_path_factory.mktemp("site"), served) as one:
         daemon = one.start()
@@ -64,7 +64,7 @@ def _github_errors(status: StatusDocument) -> str:
     )
 
 
-GITHUB: dict[str, tuple[Callable[[Served], AbstractContextManager[object]], str]] = {
+GITHUB: dict[str, tuple[Callable[[ServedWorld], AbstractContextManager[object]], str]] = {
     "401": (lambda served: served.rule("actions/", 401), "401"),
     "403": (lambda served: served.rule("actions/", 403), "403"),
     "404": (lambda served: served.rule("actions/", 404), "404"),
@@ -87,7 +87,7 @@ GITHUB: dict[str, tuple[Callable[[Served], AbstractContextManager[object]], str]
 
 @pytest.mark.parametrize(("trouble", "expected"), GITHUB.values(), ids=list(GITHUB))
 def test_github_error_is_reported_without_failover(
-    site: Site, served: Served, trouble: Callable[[Served], AbstractContextManager[object]], expected: str
+    site: Site, served: ServedWorld, trouble: Callable[[ServedWorld], AbstractContextManager[object]], expected: str
 ) -> None:
     before = list(served.proxy.writes)
     with trouble(served):
@@ -105,7 +105,7 @@ def test_github_error_is_reported_without_failover(
     assert served.proxy.writes == before
 
 
-def test_a_token_that_is_replaced_is_read_again(site: Site, served: Served) -> None:
+def test_a_token_that_is_replaced_is_read_again(site: Site, served: ServedWorld) -> None:
     good = site.files.token.read_text()
     site.files.token.write_text("ghp_expired0000000000000000000000000000\n")
     status = site.until(lambda found: found if "GitHubAccessDenied" in codes(found) else None)
@@ -118,7 +118,7 @@ def test_a_token_that_is_replaced_is_read_again(site: Site, served: Served) -> N
 
 @pytest.mark.parametrize("status", [403, 404, 422])
 def test_rejected_write_is_rolled_back_and_reported(
-    ask: Callable[..., CommandResult], served: Served, status: int
+    ask: Callable[..., CommandResult], served: ServedWorld, status: int
 ) -> None:
     with served.rule(WRITE, status, body='{"message": "Validation Failed"}') as rule:
         result = ask("switchover", "linux", "--to", AWAY, "--yes", "--force")
@@ -132,7 +132,7 @@ def test_rejected_write_is_rolled_back_and_reported(
 
 @pytest.mark.parametrize("status", [409, 500, 503])
 def test_transient_write_error_is_retried_after_a_read(
-    ask: Callable[..., CommandResult], served: Served, status: int
+    ask: Callable[..., CommandResult], served: ServedWorld, status: int
 ) -> None:
     there = other(served)
     with served.rule(WRITE, status, left=1) as rule:
@@ -142,7 +142,7 @@ def test_transient_write_error_is_retried_after_a_read(
 
 
 def test_full_disk_stops_switches_but_not_monitoring(
-    ask: Callable[..., CommandResult], site: Site, served: Served
+    ask: Callable[..., CommandResult], site: Site, served: ServedWorld
 ) -> None:
     assert site.daemon is not None
     target = other(served)
@@ -180,7 +180,7 @@ def _limit(pid: int, size: int) -> None:
 
 
 @pytest.fixture(scope="module")
-def elsewhere() -> Iterator[Served]:
+def elsewhere() -> Iterator[ServedWorld]:
     """Serve a separate world, as two daemons on one world would revert each other's gates."""
     with new_world() as world:
         yield world
@@ -188,9 +188,9 @@ def elsewhere() -> Iterator[Served]:
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=["TERM", "KILL"])
 def test_a_switch_interrupted_by_sigterm_is_finished_after_the_next_start(
-    elsewhere: Served, tmp_path: Path, number: signal.Signals
+    elsewhere: ServedWorld, tmp_path: Path, number: signal.Signals
 ) -> None:
-    with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=UNHURRIED) as site:
+    with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=LONG_TIMEOUTS) as site:
         first, before, target = site.start(), elsewhere.serving(), other(elsewhere)
         site.until(lambda status: (status.leader and pool(status).epoch is not None) or None)
         with elsewhere.rule(WRITE, delay=TIMEOUT) as slow:
@@ -220,9 +220,9 @@ main()
 """
 
 
-def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: Served, tmp_path: Path) -> None:
+def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: ServedWorld, tmp_path: Path) -> None:
     """The timeout is 0.1 s here, and GitHub holds the running request for longer."""
-    with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=UNHURRIED) as site:
+    with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=LONG_TIMEOUTS) as site:
         first, before, target = site.start(program=("-c", IMPATIENT)), elsewhere.serving(), other(elsewhere)
         site.until(lambda status: (status.leader and pool(status).epoch is not None) or None)
         with elsewhere.rule(WRITE, delay=TIMEOUT) as held:

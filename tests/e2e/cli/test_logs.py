@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.cli.site import AWAY, Served, granted, new_site, poll
+from support.cli.site import AWAY, ServedWorld, new_site, poll, retry_while_refused
 
 from monitor.cli.options import Exit
 
@@ -16,11 +16,11 @@ FIELDS = {"timestamp", "level", "event"}
 OUTSIDE = {"monitoring started", "stopping", "stopped", "SIGHUP received; reloading the configuration"}
 
 
-def test_log_lines_carry_the_ids_of_their_cycle_poll_and_switch(served: Served, tmp_path: Path) -> None:
+def test_log_lines_carry_the_ids_of_their_cycle_poll_and_switch(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json", "level": "debug"}) as site:
         daemon = site.start()
         site.ready()
-        result = granted(site.run, "switchover", "linux", "--to", AWAY, "--yes")
+        result = retry_while_refused(site.run, "switchover", "linux", "--to", AWAY, "--yes")
         assert result.code == Exit.OK, result
         daemon.send_signal(signal.SIGHUP)
         poll(lambda: "SIGHUP received" in daemon.output(), daemon.output)

@@ -3,14 +3,14 @@
 from pathlib import Path
 
 import pytest
-from support.cli.site import Served, new_site
+from support.cli.site import ServedWorld, new_site
 from support.web.phone import Phone
 from support.web.tokens import TOKEN, basic
 
 pytestmark = pytest.mark.anyio
 
 
-async def test_an_operator_ends_a_pause_from_the_page(served: Served, tmp_path: Path) -> None:
+async def test_an_operator_ends_a_pause_from_the_page(served: ServedWorld, tmp_path: Path) -> None:
     token = tmp_path / "web-token"
     token.write_text(TOKEN)
     with new_site(tmp_path / "site", served, web={"token_file": str(token), "actions": True}) as site:

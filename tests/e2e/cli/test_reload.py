@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.cli.site import HOME, Served, Site, arc_monitor, new_site, poll
+from support.cli.site import HOME, ServedWorld, Site, arc_monitor, new_site, poll
 
 from monitor.cli.options import Exit
 
@@ -21,7 +21,7 @@ def metric(site: Site, name: str) -> float | None:
     return values[0] if values else None
 
 
-def test_configuration_is_reloaded_unless_it_is_invalid(served: Served, tmp_path: Path) -> None:
+def test_configuration_is_reloaded_unless_it_is_invalid(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         daemon = site.start()
         site.ready()
@@ -73,7 +73,7 @@ def _logged(line: str) -> dict[str, Any]:
     return dict(json.loads(line)) if line.startswith("{") else {}
 
 
-def test_swapped_mounted_file_is_reloaded(served: Served, tmp_path: Path) -> None:
+def test_swapped_mounted_file_is_reloaded(served: ServedWorld, tmp_path: Path) -> None:
     """The kubelet replaces a symbolic link to a timestamped folder."""
     with new_site(tmp_path, served) as site:
         for name, pools in (("one", ("linux", "gpu")), ("two", ("linux",))):

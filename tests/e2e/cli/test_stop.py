@@ -5,7 +5,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from support.cli.site import TIMEOUT, UNHURRIED, Process, Served, Site, new_site, other, poll
+from support.cli.site import LONG_TIMEOUTS, TIMEOUT, Process, ServedWorld, Site, new_site, other, poll
 
 pytestmark = pytest.mark.full
 
@@ -18,8 +18,8 @@ def asks(site: Site, target: str) -> Process:
     return Process(arguments, site.folder / "asked.log")
 
 
-def test_running_request_completes_and_the_next_start_resumes_the_switch(served: Served, tmp_path: Path) -> None:
-    with new_site(tmp_path, served, log={"format": "json"}, timing=UNHURRIED) as site:
+def test_running_request_completes_and_the_next_start_resumes_the_switch(served: ServedWorld, tmp_path: Path) -> None:
+    with new_site(tmp_path, served, log={"format": "json"}, timing=LONG_TIMEOUTS) as site:
         daemon, before, target = site.start(), served.serving(), other(served)
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
@@ -42,8 +42,8 @@ def test_running_request_completes_and_the_next_start_resumes_the_switch(served:
         assert "became leader" in daemon.output()
 
 
-def test_second_signal_stops_the_daemon_at_once(served: Served, tmp_path: Path) -> None:
-    with new_site(tmp_path, served, timing=UNHURRIED) as site:
+def test_second_signal_stops_the_daemon_at_once(served: ServedWorld, tmp_path: Path) -> None:
+    with new_site(tmp_path, served, timing=LONG_TIMEOUTS) as site:
         daemon = site.start()
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import httpx
 import pytest
-from support.cli.site import TIMEOUT, Served, arc_monitor, new_site, poll
-from support.web import pair
+from support.cli.site import TIMEOUT, ServedWorld, arc_monitor, new_site, poll
+from support.web import tls_cert
 
 from monitor.cli.options import Exit
 
@@ -15,8 +15,8 @@ pytestmark = pytest.mark.full
 TOKEN = "0123456789abcdef-planted"
 
 
-def test_status_over_tls_with_a_token(served: Served, tmp_path: Path) -> None:
-    certificate, key = pair.write(tmp_path)
+def test_status_over_tls_with_a_token(served: ServedWorld, tmp_path: Path) -> None:
+    certificate, key = tls_cert.write(tmp_path)
     token, wrong = tmp_path / "web-token", tmp_path / "wrong-token"
     token.write_text(f"{TOKEN}\n")
     wrong.write_text("fedcba9876543210\n")

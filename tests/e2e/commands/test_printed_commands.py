@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from support.commands.kubectl import Failed
-from support.commands.scenes import Scene, scene_of, setting_of
+from support.commands.scenes import FindingCase, scene_of, setting_of
 from support.commands.shell import Shell
 
 from monitor.assess import RULES
@@ -45,7 +45,7 @@ SILENT = {
 """Commands that may show nothing, and why."""
 
 
-async def carried_out(scene: Scene, clean_up: float) -> list[str]:
+async def carried_out(scene: FindingCase, clean_up: float) -> list[str]:
     """Run every command and let time pass; return the finding's commands that showed or changed nothing."""
     shell, silent = Shell(scene.rig, clean_up), []
     for command in (*scene.commands, *scene.others):

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from support.cli.site import AWAY, HOME, Served, new_world
+from support.cli.site import AWAY, HOME, ServedWorld, new_world
 from support.docs.pages import DOCS, ROOT, blocks
 from support.sim.published import Description
 
@@ -76,7 +76,7 @@ def test_an_undocumented_call_is_detected() -> None:
 
 
 @pytest.fixture
-def served() -> Iterator[Served]:
+def served() -> Iterator[ServedWorld]:
     with new_world() as made:
         yield made
 
@@ -84,7 +84,7 @@ def served() -> Iterator[Served]:
 @pytest.mark.real("jq")
 @pytest.mark.parametrize("visibility", ["selected", "private", "all"])
 def test_manual_failover_preserves_other_settings_and_can_be_undone(
-    served: Served, tmp_path: Path, visibility: str
+    served: ServedWorld, tmp_path: Path, visibility: str
 ) -> None:
     there = THERE_BY_LIST if visibility == "selected" else THERE_BY_VISIBILITY
     _restrict(served, visibility)
@@ -107,7 +107,7 @@ def test_manual_failover_preserves_other_settings_and_can_be_undone(
     assert visibility != "selected" or back[0].repositories == before[0].repositories
 
 
-def _restrict(served: Served, visibility: str) -> None:
+def _restrict(served: ServedWorld, visibility: str) -> None:
     """Give both groups settings that a careless PATCH would reset: one workflow, and public repositories."""
 
     def change(world: World) -> None:
@@ -125,7 +125,7 @@ def _restrict(served: Served, visibility: str) -> None:
     served.do(change)
 
 
-def _groups(served: Served) -> list[Group]:
+def _groups(served: ServedWorld) -> list[Group]:
     """The groups of source and target, as they are."""
     found = served.do(lambda world: [world.github.groups.named(group_name(one)) for one in (HOME, AWAY)])
     return [group for group in found if group]
@@ -136,7 +136,7 @@ def _others(group: Group) -> Group:
     return replace(group, visibility="", repositories=frozenset())
 
 
-def _type(served: Served, folder: Path, *steps: str) -> None:
+def _type(served: ServedWorld, folder: Path, *steps: str) -> None:
     """Run the commands that follow each of these texts, in one shell, with this world's ids."""
     source, target = (group.id for group in _groups(served))
     canary = served.do(lambda world: world.github.repository(CANARY))

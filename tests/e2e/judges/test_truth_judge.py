@@ -6,14 +6,14 @@ from dataclasses import replace
 import pytest
 from msgspec import structs
 from support.harm.judge import Wait
-from support.truth.judge import Happened, Page, QueueTimes, Said, Statement, contradictions
+from support.truth.judge import ActualEvents, Page, QueueTimes, Reported, Statement, contradictions
 
 from monitor.records.schema import ImpactDoc, IncidentDoc, OverviewDoc
 from monitor.status.schema import HeadlineDoc
 
 END = 1800.0
 WAITS = [*[Wait("linux", 0.0, 1500.0)] * 4, *[Wait("linux", 1600.0, 1610.0)] * 96]
-HAPPENED = Happened(WAITS, causes=1)
+HAPPENED = ActualEvents(WAITS, causes=1)
 
 IMPACT = ImpactDoc("", jobs_delayed=4, longest_wait=1490.0, job_minutes=99.0, jobs_lost=None, queued=4, stranded=0)
 INCIDENT = IncidentDoc("i-1", "ongoing", "page", "", 0.0, 1500.0, 1500.0, [], [], IMPACT, "", "", "", "", "", "", [])
@@ -22,15 +22,15 @@ PAGE = Page("", 300.0, 1500.0)
 TIMES = QueueTimes("linux", 100, 300.0, 96.0, 10, estimated=False)
 
 
-def said(*, headline=URGENT, incident=INCIDENT, until=1500.0, **changes) -> Said:
+def said(*, headline=URGENT, incident=INCIDENT, until=1500.0, **changes) -> Reported:
     statements = [
         Statement(at, headline, OverviewDoc([incident])) if at < until else Statement(at, HEALTHY, OverviewDoc())
         for at in map(float, range(0, int(END) + 1, 15))
     ]
-    return replace(Said(statements, [PAGE], [incident], [TIMES]), **changes)
+    return replace(Reported(statements, [PAGE], [incident], [TIMES]), **changes)
 
 
-def with_impact(**changes) -> Said:
+def with_impact(**changes) -> Reported:
     return said(incident=structs.replace(INCIDENT, impact=structs.replace(IMPACT, **changes)))
 
 
@@ -55,12 +55,12 @@ def with_impact(**changes) -> Said:
         (said(queue_times=[replace(TIMES, on_time=80.0, estimated=True)]), []),
     ],
 )
-def test_each_kind_of_contradiction_is_detected(statements: Said, kinds: list[str]) -> None:
+def test_each_kind_of_contradiction_is_detected(statements: Reported, kinds: list[str]) -> None:
     assert [text.partition(" after ")[0] for text in contradictions(statements, HAPPENED)] == kinds
 
 
 def test_percentile_must_be_within_one_bucket() -> None:
-    happened = Happened([Wait("linux", 0.0, 172.0)] * 100, causes=1)
+    happened = ActualEvents([Wait("linux", 0.0, 172.0)] * 100, causes=1)
     for p95, count in ((20, 1), (120, 0), (300, 0), (600, 1)):
         statements = said(until=0.0, pages=[], incidents=[], queue_times=[replace(TIMES, on_time=100.0, p95=p95)])
         assert len(contradictions(statements, happened)) == count

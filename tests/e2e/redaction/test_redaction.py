@@ -12,7 +12,7 @@ from typing import Any
 
 import httpx
 import pytest
-from support.cli.site import AWAY, HOME, PLAIN, TIMEOUT, Served, Site, arc_monitor, new_site, new_world, poll
+from support.cli.site import AWAY, HOME, PLAIN, TIMEOUT, ServedWorld, Site, arc_monitor, new_site, new_world, poll
 from support.redaction.management import NAMESPACE, kept, management
 from support.redaction.planted import Planted
 from support.redaction.receiver import NAMES, receiver
@@ -87,7 +87,7 @@ def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iter
         yield found | received.bodies | kept(api) | left_behind(site) | reprs(site)
 
 
-def plant(planted: Planted, served: Served, site: Site) -> None:
+def plant(planted: Planted, served: ServedWorld, site: Site) -> None:
     """Configure a secret of every kind, and register them with the simulated world."""
     document = site.document
     document["pools"][POOL] = document["pools"].pop("linux")
@@ -126,7 +126,7 @@ def announce(planted: Planted, site: Site, form: str, url: str) -> None:
     }
 
 
-def sign_in(planted: Planted, served: Served, site: Site) -> None:
+def sign_in(planted: Planted, served: ServedWorld, site: Site) -> None:
     """Authenticate as a GitHub App in one run, and with a token in the other."""
     connection = site.document["github"]["acme"]
     if site.document["log"]["format"] == "json":
@@ -138,7 +138,7 @@ def sign_in(planted: Planted, served: Served, site: Site) -> None:
         served.do(lambda world: world.github.add_token(planted.known["github token"]))
 
 
-def minted(served: Served) -> list[str]:
+def minted(served: ServedWorld) -> list[str]:
     """Every token that GitHub knows: the installation's too."""
     return served.do(lambda world: list(world.github.tokens))
 
@@ -149,7 +149,7 @@ def everything_read(status: StatusDocument) -> bool:
     return status.leader and len(read) == 2 and all(pool.open for pool in status.pools)
 
 
-def story(served: Served, site: Site, planted: Planted) -> None:
+def story(served: ServedWorld, site: Site, planted: Planted) -> None:
     """Play a healthy period, rejected credentials, errors that echo them, server errors and a failover."""
     site.until(everything_read, LONG)
     secret = planted.known.get("github token", "ghs_planted0123456789")

@@ -33,7 +33,7 @@ from monitor.assess.view import View
 from monitor.decide import blocks, decide, guard, moves
 from monitor.model.fleet import Member, Mode, Policy, Pool
 from monitor.model.signal import Answer
-from monitor.model.signal import Path as Way
+from monitor.model.signal import Path as SignalPath
 from monitor.model.switch import Fence, PoolState
 from monitor.model.verdict import Check, DecisionKind, Finding, Health, Reaction, Readiness, SubjectKind
 
@@ -110,7 +110,7 @@ def _impact_anyhow(rule: Rule) -> Patch:
     """Return a patch with which a rule always asks for a switch, and reports user impact from two paths."""
 
     def change(finding: Finding) -> Finding:
-        seconded = replace(finding.evidence[0], path=Way.GITHUB)
+        seconded = replace(finding.evidence[0], path=SignalPath.GITHUB)
         return replace(
             finding, reaction=Reaction.SWITCH_MEMBER, health=Health.FAILED, impact=True,
             evidence=(*finding.evidence, seconded),
@@ -239,7 +239,7 @@ def a_blind_observer_switches_nothing() -> None:
 
 
 def one_path_is_not_enough() -> None:
-    assert _decided(Scene().fail(paths=(Way.KUBERNETES,))) is not DecisionKind.SWITCH
+    assert _decided(Scene().fail(paths=(SignalPath.KUBERNETES,))) is not DecisionKind.SWITCH
 
 
 def no_failover_without_queued_jobs() -> None:

@@ -6,7 +6,7 @@ import pytest
 from support.chaos import story
 from support.chaos.observer import Figures
 from support.e2e.rig import AWAY, HOME
-from support.proof.beginnings import Broken
+from support.proof.beginnings import RuleViolation
 from support.proof.judged_system import JudgedSystem
 from support.proof.memory import ConfigMaps
 
@@ -49,7 +49,7 @@ async def test_judge_identifies_the_lease_holder(tmp_path: Path, monkeypatch: py
     monkeypatch.setattr(KubernetesLease, "acquire", _leads)
     system.ledger.holder = "b"
     system.revert(HOME)
-    with pytest.raises(Broken, match="S7"):
+    with pytest.raises(RuleViolation, match="S7"):
         await system.run(120)
 
 

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 from support.chaos import story
 from support.chaos.observer import Figures, Observer
-from support.e2e.gate_rigs import MovingRig, VariableRig
+from support.e2e.gate_rigs import ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME
-from support.proof import breakages as broken
-from support.proof.beginnings import Broken
+from support.proof import mutations as broken
+from support.proof.beginnings import RuleViolation
 from support.proof.judge import Judge
-from support.proof.judged_system import POOL, Fate, JudgedSystem
+from support.proof.judged_system import POOL, JudgedSystem, RequestOutcome
 
 from monitor.act.executor import Executor
 from monitor.act.starter import SwitchStarter
@@ -39,7 +39,7 @@ async def watched(folder: Path, scene: Scene, **policy: object) -> Figures:
     await system.run(150)
     try:
         await scene(system, observer)
-    except Broken as what:
+    except RuleViolation as what:
         observer.broke(what)
     return figures
 
@@ -59,7 +59,7 @@ async def test_closing_both_gates_is_counted(tmp_path: Path, monkeypatch: pytest
 
 async def test_closing_both_gates_by_a_late_request_is_counted(tmp_path: Path) -> None:
     async def scene(system: JudgedSystem, observer: Observer) -> None:
-        system.fates += [(Fate.DELIVERED, 0.0), (Fate.LATE, 240.0)]
+        system.fates += [(RequestOutcome.DELIVERED, 0.0), (RequestOutcome.LATE, 240.0)]
         await switched_over(system, observer)
         await system.ask(Verb.UNDO, (await system.switches())[-1].id)
         await system.run(300)
@@ -89,7 +89,7 @@ async def test_edit_that_is_kept_or_lost_with_a_late_request(tmp_path: Path) -> 
         system.edit(HOME, repository=theirs)
         observer.edited(theirs)
         observer.edits_stand()
-        system.fates.append((Fate.LATE, 25.0))
+        system.fates.append((RequestOutcome.LATE, 25.0))
         await switched_over(system, observer)
         system.revert(HOME)
         system.revert(AWAY)
@@ -166,8 +166,8 @@ async def _stands_still(_self: Executor, intent: Intent, *_where: object) -> Int
     return intent
 
 
-@pytest.mark.parametrize("kind", [MovingRig, VariableRig])
-async def test_judge_supports_every_gate_strategy(tmp_path: Path, kind: type[MovingRig | VariableRig]) -> None:
+@pytest.mark.parametrize("kind", [ScaleSetGroupRig, VariableRig])
+async def test_judge_supports_every_gate_strategy(tmp_path: Path, kind: type[ScaleSetGroupRig | VariableRig]) -> None:
     system = JudgedSystem(tmp_path, kind=kind)
     system.start()
     await system.run(300)

@@ -12,10 +12,10 @@ from support.decide.scene import Scene, decided
 from support.decide.spoilers import SPOILERS
 from support.e2e.gate_rigs import SharedRig
 from support.e2e.rig import AWAY, HOME
-from support.proof import breakages as broken
-from support.proof.breakages import Patch, any_mode, decides, put, together, without
+from support.proof import mutations as broken
 from support.proof.holds import HOLDS
 from support.proof.judged_system import POOL, JudgedSystem
+from support.proof.mutations import Patch, any_mode, decides, put, together, without
 
 from monitor.decide import blocks, guard
 from monitor.decide.moves import Effect

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.e2e.rig import AWAY, HOME
-from support.proof.beginnings import LINGER, Beginning, Broken, Trouble, judge_beginning
+from support.proof.beginnings import LINGER, InjectedFault, RuleViolation, SwitchStart, judge_beginning
 from support.proof.judged_system import POOL, JudgedSystem
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
@@ -25,17 +25,17 @@ async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> N
     since, right = WAITED[name]
     begun = await beginning(tmp_path)
     healed = begun.now - HEALED_FOR
-    trouble = Trouble("listener_hang", HOME, healed - 600.0, healed)
+    trouble = InjectedFault("listener_hang", HOME, healed - 600.0, healed)
     waited = {} if since is None else {HOME: healed + since}
     case = replace(begun, troubles=(trouble,), waited=waited)
     if right:
         judge_beginning(case)
         return
-    with pytest.raises(Broken, match="S11"):
+    with pytest.raises(RuleViolation, match="S11"):
         judge_beginning(case)
 
 
-async def beginning(folder: Path) -> Beginning:
+async def beginning(folder: Path) -> SwitchStart:
     """Return the start of a failover as the judge sees it."""
     system = JudgedSystem(folder)
     system.start()
@@ -49,7 +49,7 @@ async def beginning(folder: Path) -> Beginning:
     (intent,) = await system.switches()
     state, judge = (await system.store.pools())[POOL], system.judge
     before = replace(state, epoch=0, open=(HOME,), fences=())
-    return Beginning(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), system.clock.now())
+    return SwitchStart(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), system.clock.now())
 
 
 async def test_judge_reads_queued_jobs_from_github(tmp_path: Path) -> None:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from support.e2e.rig import AWAY, HOME
-from support.proof.judged_system import POOL, Fate, JudgedSystem
+from support.proof.judged_system import POOL, JudgedSystem, RequestOutcome
 
 from monitor.act.enforce import LATE as PUT_RIGHT_WITHIN
 from monitor.act.enforce import MAX_REVERTS
@@ -20,7 +20,7 @@ async def there_and_back(folder: Path) -> JudgedSystem:
     system = JudgedSystem(folder)
     system.start()
     await system.run(300.0)
-    system.fates += [(Fate.DELIVERED, 0.0), (Fate.LATE, LATE)]
+    system.fates += [(RequestOutcome.DELIVERED, 0.0), (RequestOutcome.LATE, LATE)]
     there = await ended(system, await system.ask(Verb.SWITCHOVER, to=AWAY))
     assert await ended(system, await system.ask(Verb.UNDO, there)) != there
     assert (system.judge.open_clusters(), len(system.under_way)) == ({HOME}, 1)
@@ -89,7 +89,7 @@ async def fenced_late(folder: Path, *, killed: bool = False) -> JudgedSystem:
     system.start()
     await system.run(300.0)
     await ended(system, await system.ask(Verb.FAILOVER, to=AWAY))
-    system.fates.append((Fate.LATE, LATE))
+    system.fates.append((RequestOutcome.LATE, LATE))
     system.revert(HOME)
     await system.run(60.0)
     assert (system.judge.open_clusters(), len(system.under_way)) == ({AWAY}, 1)

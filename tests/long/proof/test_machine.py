@@ -15,21 +15,21 @@ from functools import partial
 import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
-from support.proof.chapters import (
-    Asked,
-    Failovers,
-    Held,
-    Left,
-    Mishaps,
-    Overflowing,
-    People,
-    Processes,
-    PutBack,
-    Returning,
-)
 from support.proof.holds import ELSEWHERE, HOLDS
-from support.proof.judged_system import Fate
+from support.proof.judged_system import RequestOutcome
 from support.proof.stories import TALLIES
+from support.proof.story_rules import (
+    Asked,
+    AutoFailback,
+    BlockedSwitch,
+    Failovers,
+    FailoverWithFaults,
+    OperatorRequests,
+    Overflowing,
+    Processes,
+    RandomFaults,
+    TargetClosedMidSwitch,
+)
 
 from monitor.model.request import Verb
 from monitor.model.switch import Phase, SwitchKind
@@ -40,7 +40,7 @@ MINUTES = float(os.environ.get("ARC_MONITOR_PROOF_MINUTES", "15"))
 ROUNDS = 10 if LONG else 1
 
 
-class Everything(Processes, Mishaps, People, Failovers):
+class Everything(Processes, RandomFaults, OperatorRequests, Failovers):
     """All events, in any order."""
 
 
@@ -69,8 +69,8 @@ CRASHES = {
     Phase.OPENING: (),
     Phase.SHUTTING: (),
     Phase.VERIFYING: (),
-    Phase.ROLLING_BACK: (Fate.REFUSED,),
-    Phase.NEEDS_HUMAN: (Fate.DELIVERED, Fate.REFUSED),
+    Phase.ROLLING_BACK: (RequestOutcome.REFUSED,),
+    Phase.NEEDS_HUMAN: (RequestOutcome.DELIVERED, RequestOutcome.REFUSED),
 }
 """The phases of a switch in which a process may crash, with the request failures that lead there."""
 
@@ -89,23 +89,26 @@ KINDS = {
     "leaving": Kind(partial(Failovers, OFTEN), 4, 7, {"automatic: failover": 3, "left in time": 3}),
     "leaving, fence first": Kind(partial(Failovers, OFTEN | FENCE), 2, 5),
     "leaving, and the target is shut on the way": Kind(
-        partial(PutBack, OFTEN), 1, 1, {"a target was shut on the way": 1}
+        partial(TargetClosedMidSwitch, OFTEN), 1, 1, {"a target was shut on the way": 1}
     ),
-    "returning": Kind(partial(Returning, BACK), 2, 2, {"automatic: failback": 2, "automatic: failover": 2}),
-    "asking": Kind(People, 3, 7),
-    "asking, fence first": Kind(partial(People, FENCE), 2, 5),
+    "returning": Kind(partial(AutoFailback, BACK), 2, 2, {"automatic: failback": 2, "automatic: failover": 2}),
+    "asking": Kind(OperatorRequests, 3, 7),
+    "asking, fence first": Kind(partial(OperatorRequests, FENCE), 2, 5),
 }
 KINDS |= {
     f"left, killed in {phase}": Kind(
-        partial(Left, OFTEN, fates, phase), 1, 1, {"automatic: failover": 1, f"killed in {phase}": 1}
+        partial(FailoverWithFaults, OFTEN, fates, phase), 1, 1, {"automatic: failover": 1, f"killed in {phase}": 1}
     )
     for phase, fates in CRASHES.items()
 }
 KINDS |= {
     f"left, and a request is {fate}": Kind(
-        partial(Left, OFTEN, (fate, fate), None), 1, 1, {"automatic: failover": 1, f"a request was {fate}": 1}
+        partial(FailoverWithFaults, OFTEN, (fate, fate), None),
+        1,
+        1,
+        {"automatic: failover": 1, f"a request was {fate}": 1},
     )
-    for fate in Fate
+    for fate in RequestOutcome
 }
 KINDS |= {
     "everything, with overflows": Kind(partial(Everything, OVERFLOW), 3, 10),
@@ -123,7 +126,9 @@ KINDS |= {
     ),
 }
 KINDS |= {f"asked: {verb}": Kind(partial(Asked, verb), 1, 1, floor) for verb, floor in ASKED.items()}
-KINDS |= {f"held back by {code}": Kind(partial(Held, code), 2, 3, {f"held back by {code}": 2}) for code in HOLDS}
+KINDS |= {
+    f"held back by {code}": Kind(partial(BlockedSwitch, code), 2, 3, {f"held back by {code}": 2}) for code in HOLDS
+}
 
 TELLING = {"leaving, and the target is shut on the way", "asked: undo", f"left, killed in {Phase.SHUTTING}"}
 """The kinds that `make test` runs; `make test-all` runs all of them."""
@@ -166,7 +171,7 @@ def test_coverage_floors_include_the_essential_cases() -> None:
     """The default run covers automatic and manual switches, a crash in every phase, and every request failure."""
     floors = sum((Counter(kind.floor) for kind in KINDS.values()), Counter())
     assert floors["automatic: failover"] >= 15
-    wanted = [f"killed in {phase}" for phase in CRASHES] + [f"a request was {fate}" for fate in Fate]
+    wanted = [f"killed in {phase}" for phase in CRASHES] + [f"a request was {fate}" for fate in RequestOutcome]
     wanted += ["automatic: failback", "left in time"]
     wanted += [f"{'automatic' if kind.routine else 'by hand'}: {kind}" for kind in SwitchKind]
     assert not [what for what in wanted if not floors[what]]

@@ -6,7 +6,7 @@ import pytest
 from long.proof.mutants import MUTANTS, Mutant
 from support.mutation import assert_caught
 from support.paths import ROOT
-from support.proof.beginnings import Broken
+from support.proof.beginnings import RuleViolation
 from support.proof.rules import RULES
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
@@ -28,7 +28,7 @@ async def test_mutant_is_caught_by_its_story(mutant: Mutant, tmp_path: Path, mon
     mutant.patch(monkeypatch)
     with pytest.raises((AssertionError, pytest.fail.Exception)) as caught:
         await mutant.caught_by(tmp_path / "broken")
-    if isinstance(caught.value, Broken):
+    if isinstance(caught.value, RuleViolation):
         assert caught.value.rule == mutant.rule
 
 

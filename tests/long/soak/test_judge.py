@@ -6,13 +6,13 @@ from dataclasses import replace
 import pytest
 from support.paths import ROOT
 from support.soak import bounds
-from support.soak.claims import Blame, Claims, SeenSwitch
+from support.soak.claims import Blame, CycleReport, SeenSwitch
 from support.soak.fleets import FLEETS, REPOSITORIES
 from support.soak.judge import Judge
 from support.soak.play import events
 from support.soak.rig import rig_of
 from support.soak.timelines import AFTERWARDS, SETTLE, Timeline, Trouble
-from support.soak.truth import Truth
+from support.soak.truth import GroundTruth
 
 from monitor.demo.scenario.pages import Page
 from monitor.model.verdict import Subject, SubjectKind
@@ -33,8 +33,8 @@ class Script:
         self.rig = rig_of(folder, timeline.fleet, timeline.seed)
         self.github = self.rig.world.github
         self.rig.clock.advance(SETTLE)
-        self.judge = Judge(timeline, Truth(self.rig.world, timeline.fleet), self.rig.clock.now())
-        self.claims = Claims(reported=frozenset() if silent else frozenset({MEMBER}))
+        self.judge = Judge(timeline, GroundTruth(self.rig.world, timeline.fleet), self.rig.clock.now())
+        self.claims = CycleReport(reported=frozenset() if silent else frozenset({MEMBER}))
 
     def play(self, actions):
         """Return the kinds of the mistakes, each with its description."""

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
+from support.soak.batch import some
 from support.soak.causes import CAUSES
 from support.soak.fleets import FLEETS, Fleet
 from support.soak.play import play
-from support.soak.row import some
 from support.soak.timelines import HARMLESS, KINDS, Timeline, Trouble, numbered
 
 from monitor.sim.faults.injector import Faults
@@ -57,6 +57,6 @@ def test_crashed_timeline_counts_as_a_failure(monkeypatch: pytest.MonkeyPatch) -
     def breaks(*_: object) -> None:
         raise KeyError("a cluster")
 
-    monkeypatch.setattr("support.soak.row.play", breaks)
+    monkeypatch.setattr("support.soak.batch.play", breaks)
     figures = some(SEED, range(2))
     assert figures.failures == [(number, "crashed: KeyError: 'a cluster'") for number in range(2)]

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from support.soak.fleets import FLEETS
 from support.soak.rig import SoakRig
-from support.soak.truth import Truth
+from support.soak.truth import GroundTruth
 
 HOME, AWAY = "eu-west", "us-east"
 TWO = next(one for one in FLEETS if one.name == "two")
@@ -55,7 +55,7 @@ ALL_THE_SAME: dict[str, Any] = {"cluster": HOME, "scale_set": "linux"}
 )
 def test_only_working_members_start_jobs(fault: str, arguments: dict[str, Any], serves: bool, tmp_path: Path) -> None:
     rig = SoakRig(tmp_path, seed=5, fleet=TWO)
-    truth = Truth(rig.world, TWO)
+    truth = GroundTruth(rig.world, TWO)
     let(rig, 180.0)
     assert (truth.serves("linux", HOME), truth.lets_in("linux", HOME)) == (True, True)
     assert (truth.serves("linux", AWAY), truth.lets_in("linux", AWAY)) == (True, False)
@@ -71,7 +71,7 @@ def test_only_working_members_start_jobs(fault: str, arguments: dict[str, Any], 
 def test_runners_that_were_left_over_take_slot_after_slot(tmp_path: Path) -> None:
     fleet = next(one for one in FLEETS if one.slots < 10)
     rig = SoakRig(tmp_path, seed=5, fleet=fleet)
-    truth = Truth(rig.world, fleet)
+    truth = GroundTruth(rig.world, fleet)
     let(rig, 180.0)
     assert not truth.hampered("linux", HOME)
     rig.world.faults.start("runners_left_over", cluster=HOME)
@@ -94,7 +94,7 @@ def test_a_job_that_a_second_installation_has_accepted_waits_for_the_member(tmp_
     rig.world.faults.start("runners_pending", cluster=AWAY)
     let(rig, 300.0)
     assert {job.cluster for job in rig.world.jobs.live()} == {AWAY}
-    assert Truth(rig.world, TWO).longest_wait("linux", rig.clock.now()) > 180.0
+    assert GroundTruth(rig.world, TWO).longest_wait("linux", rig.clock.now()) > 180.0
 
 
 def test_replacement_of_a_hanging_listener_starts_jobs(tmp_path: Path) -> None:
@@ -106,7 +106,7 @@ def test_replacement_of_a_hanging_listener_starts_jobs(tmp_path: Path) -> None:
     rig.world.faults.clear("conflict_everywhere")
     let(rig, 300.0)
     assert any((one.started_at or 0.0) > rig.clock.now() - 60.0 for one in rig.world.jobs.all())
-    assert Truth(rig.world, TWO).serves("linux", HOME)
+    assert GroundTruth(rig.world, TWO).serves("linux", HOME)
 
 
 def let(rig: SoakRig, seconds: float) -> None:
@@ -117,7 +117,7 @@ def let(rig: SoakRig, seconds: float) -> None:
 @pytest.mark.parametrize("fleet", FLEETS, ids=lambda one: one.name)
 def test_only_open_members_get_jobs_in_every_fleet(fleet: Any, tmp_path: Path) -> None:
     rig = SoakRig(tmp_path, seed=5, fleet=fleet)
-    truth = Truth(rig.world, fleet)
+    truth = GroundTruth(rig.world, fleet)
     let(rig, 600.0)
     serving = fleet.clusters if fleet.serve_all else fleet.clusters[:1]
     for pool in fleet.pools:

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 
 import pytest
-from support.alerting.play import Theatre, played
+from support.alerting.play import MonitoringStack, played
 
 
 @pytest.fixture(scope="session")
-def theatre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Theatre]:
+def monitoring(tmp_path_factory: pytest.TempPathFactory) -> Iterator[MonitoringStack]:
     """Play the whole story, and keep the servers running for queries."""
-    with played(tmp_path_factory.mktemp("theatre")) as found:
+    with played(tmp_path_factory.mktemp("monitoring")) as found:
         yield found

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from support.alerting.scenes import SCENES, Stage
+from support.alerting.scenes import SCENES, ScrapedRig
 from support.alerting.simulated import RULES, Scraped, problems, scrape
 
 from tools.alerting import ELSEWHERE, IN_SCENARIOS, IN_SCENES
@@ -39,7 +39,7 @@ async def test_the_alerts_of_a_scenario_fire(scenario: str, tmp_path: Path) -> N
 
 @pytest.mark.parametrize("scene", OF_SCENES)
 async def test_the_alerts_of_a_scene_fire(scene: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    stage = Stage(tmp_path, monkeypatch)
+    stage = ScrapedRig(tmp_path, monkeypatch)
     await SCENES[scene](stage)
     assert problems(stage.scraped, OF_SCENES[scene], tmp_path) == ""
 

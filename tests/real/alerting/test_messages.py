@@ -31,7 +31,7 @@ TIMING = {"poll": "30s", "cycle": "15s", "freshness": "90s", "quiet_start": "100
 
 
 @dataclass
-class Stage:
+class TranscriptRig:
     """A simulated fleet, and every status of its daemon since the fault began."""
 
     rig: Rig
@@ -47,7 +47,7 @@ class Stage:
         self.rig.world.faults.clear_all()
 
 
-async def failover(stage: Stage) -> None:
+async def failover(stage: TranscriptRig) -> None:
     """A region stops starting runners. Its pools fail over, and it is repaired later."""
     stage.start("runners_pending", cluster=HOME)
     await stage.run(8.0)
@@ -55,7 +55,7 @@ async def failover(stage: Stage) -> None:
     await stage.run(8.0)
 
 
-async def late_repair(stage: Stage) -> None:
+async def late_repair(stage: TranscriptRig) -> None:
     """A region is repaired half an hour after its pools moved, and runs the jobs that were assigned to it before."""
     stage.start("runners_pending", cluster=HOME)
     await stage.run(35.0)
@@ -63,13 +63,13 @@ async def late_repair(stage: Stage) -> None:
     await stage.run(40.0)
 
 
-async def standby_dark(stage: Stage) -> None:
+async def standby_dark(stage: TranscriptRig) -> None:
     """The cluster of the standby can't be reached for 45 minutes."""
     stage.start("region_dark", cluster=AWAY)
     await stage.run(45.0)
 
 
-async def target_fails(stage: Stage) -> None:
+async def target_fails(stage: TranscriptRig) -> None:
     """The region that the pools move to starts no runners either."""
     stage.start("runners_pending", cluster=HOME)
     await stage.run(10.0, lambda status: status.running)
@@ -79,7 +79,7 @@ async def target_fails(stage: Stage) -> None:
     await stage.run(8.0)
 
 
-async def conflict(stage: Stage) -> None:
+async def conflict(stage: TranscriptRig) -> None:
     """A scale set is installed in two clusters with one name and runner group."""
     stage.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
     await stage.run(4.0)
@@ -87,7 +87,7 @@ async def conflict(stage: Stage) -> None:
     await stage.run(8.0)
 
 
-async def github_incident(stage: Stage) -> None:
+async def github_incident(stage: TranscriptRig) -> None:
     """GitHub answers with errors, says so, and refuses every listener."""
     stage.start("github_errors", status=503)
     stage.start("status_incident")
@@ -97,7 +97,7 @@ async def github_incident(stage: Stage) -> None:
     await stage.run(10.0)
 
 
-async def needs_human(stage: Stage) -> None:
+async def needs_human(stage: TranscriptRig) -> None:
     """Another process opens a drained region again and again."""
     now = stage.rig.clock.now()
     await stage.rig.store.submit(Request("r-1", Verb.DRAIN, "ann", now, AWAY, {"reason": "maintenance"}))
@@ -107,7 +107,7 @@ async def needs_human(stage: Stage) -> None:
         await stage.run(3.0)
 
 
-STORIES: Mapping[str, Callable[[Stage], Awaitable[None]]] = {
+STORIES: Mapping[str, Callable[[TranscriptRig], Awaitable[None]]] = {
     "failover": failover,
     "failover-repaired-late": late_repair,
     "failover-target-fails": target_fails,
@@ -185,7 +185,9 @@ class Receiver:
 async def test_notifications_match_the_transcript(name: str, tmp_path: Path) -> None:
     story = STORIES[name]
     policy = {"mode": "auto", "verify_within": "5m"}
-    stage = Stage(Rig(tmp_path, pools=("linux", "gpu"), interval=60.0, changes={"timing": TIMING, "defaults": policy}))
+    stage = TranscriptRig(
+        Rig(tmp_path, pools=("linux", "gpu"), interval=60.0, changes={"timing": TIMING, "defaults": policy})
+    )
     await stage.rig.run(4 * MINUTE)
     transcript = Transcript(stage.rig.clock.now())
     await story(stage)
@@ -198,7 +200,7 @@ async def test_notifications_match_the_transcript(name: str, tmp_path: Path) -> 
     assert text == path.read_text("utf-8"), f"compare {CHANGED / path.name} with {path}"
 
 
-async def notify(stage: Stage, transcript: Transcript, folder: Path) -> None:
+async def notify(stage: TranscriptRig, transcript: Transcript, folder: Path) -> None:
     """Hand every status to all kinds of receivers."""
     (folder / "slack").write_text("https://slack.example/services/T0")
     (folder / "key").write_text("R0123456789")

@@ -1,7 +1,7 @@
 """Run every dashboard query against the Prometheus that scraped the story, for the period that the panel is about."""
 
 import pytest
-from support.alerting.play import Theatre
+from support.alerting.play import MonitoringStack
 from support.alerting.queries import panels, substituted
 
 from tools.dashboards.moments import BY_ARC, MOMENTS, moment
@@ -15,16 +15,18 @@ PANELS = {tuple(name.split(": ", 1)): panel for name, panel in panels()}
 PLAYED = [name for name in PANELS if moment(*name) != BY_ARC]
 
 
-def answered(theatre: Theatre, expr: str, start: float, end: float) -> bool:
+def answered(monitoring: MonitoringStack, expr: str, start: float, end: float) -> bool:
     """Return whether a query has data, when sent as Grafana would for that time range."""
-    return bool(theatre.prometheus.between(substituted(expr, rate_interval="3s", range="1m"), start, end))
+    return bool(monitoring.prometheus.between(substituted(expr, rate_interval="3s", range="1m"), start, end))
 
 
 @pytest.mark.parametrize(("dashboard", "title"), PLAYED)
-def test_panel_has_data_in_its_part_of_the_story(theatre: Theatre, dashboard: str, title: str) -> None:
+def test_panel_has_data_in_its_part_of_the_story(monitoring: MonitoringStack, dashboard: str, title: str) -> None:
     act = moment(dashboard, title)
     for target in PANELS[dashboard, title]["targets"]:
-        assert answered(theatre, target["expr"], *theatre.moments[act]), f"no data in '{act}' for {target['expr']}"
+        assert answered(monitoring, target["expr"], *monitoring.moments[act]), (
+            f"no data in '{act}' for {target['expr']}"
+        )
 
 
 def test_every_panel_that_is_named_exists() -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from support import samples
 from support.alerting import servers
-from support.alerting.receivers import Sender, at_once
+from support.alerting.receivers import Sender, without_grouping_delay
 from support.clock import FakeClock
 from support.paths import ROOT
 
@@ -76,7 +76,7 @@ async def test_incident_replaces_the_alerts_that_rules_fire(tmp_path: Path) -> N
         settings: Any = SimpleNamespace(alertmanager=replace(access, urls=(peer.url,)), notify=NotifySettings())
         store = SqliteStore.in_memory(FakeClock())
         sender = Notifications(settings, lambda url, _: HttpClient(url, timeout=5.0), store)
-        status = at_once(samples.conflict(time.time()))
+        status = without_grouping_delay(samples.conflict(time.time()))
         await sender.notify(status)
         await sender.settle()
         (incident,) = peer.alerts()

@@ -12,7 +12,7 @@ import uvicorn
 from playwright.async_api import Page, async_playwright
 from support.act.requests import proposed
 from support.web import axe
-from support.web.action_site import Desk
+from support.web.action_site import ActionPageRig
 from support.web.browser import ARGUMENTS, SCREENSHOTS
 from support.web.phone import PAGE
 
@@ -26,7 +26,7 @@ async def opened(folder: Path, *, scripts: bool, scheme: str = "light", width: i
     """A browser at a link to the approval of a proposal."""
     stage = await proposed(folder)
     process = stage.process()
-    desk = Desk(stage, process)
+    desk = ActionPageRig(stage, process)
     listener = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(uvicorn.Config(desk.app, log_config=None, lifespan="off", timeout_graceful_shutdown=1))
     serving = asyncio.create_task(server.serve(sockets=[listener]))

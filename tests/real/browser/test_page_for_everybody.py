@@ -8,8 +8,8 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 from support.web import axe, fleets
 from support.web.browser import SCREENSHOTS, SIZES, browser, unfold, visit
-from support.web.past import aside, fill, with_past
-from support.web.site import LastShown, Site, serving
+from support.web.sample_history import aside, fill, with_past
+from support.web.site import LastShown, WebServer, serving
 
 from monitor.model.status import Status
 from monitor.store.sqlite import SqliteStore
@@ -25,7 +25,7 @@ class Shown:
     """A fleet on its site. ``pool`` has an incident and counts failed jobs; ``other`` does not count them."""
 
     name: str
-    site: Site
+    site: WebServer
     status: Status
     pool: str
     other: str

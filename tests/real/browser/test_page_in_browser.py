@@ -12,8 +12,8 @@ from support import samples
 from support.samples.healthy import with_finding
 from support.web import fleets
 from support.web.browser import HOSTILE, SIZES, browser, unfold, visit
-from support.web.past import aside
-from support.web.site import LastShown, Site, serving
+from support.web.sample_history import aside
+from support.web.site import LastShown, WebServer, serving
 from support.web.tokens import TOKEN
 
 from monitor.model.records import Cause
@@ -40,7 +40,7 @@ def store(tmp_path: Path) -> Iterator[SqliteStore]:
 
 
 @pytest.fixture
-def site(browser: Browser, store: SqliteStore) -> Iterator[Site]:
+def site(browser: Browser, store: SqliteStore) -> Iterator[WebServer]:
     with serving(store=store) as found:
         yield found
         for context in browser.contexts:
@@ -60,7 +60,7 @@ def pool_names(page: Page):
     return page.locator(".pools tbody th a")
 
 
-def test_overview_updates_itself_and_announces_each_change_once(browser: Browser, site: Site) -> None:
+def test_overview_updates_itself_and_announces_each_change_once(browser: Browser, site: WebServer) -> None:
     site.show(healthy())
     page = visit(browser, site)
     expect(heading(page)).to_have_text("No open incidents")
@@ -93,7 +93,7 @@ NOTICES = [
 ]
 
 
-def test_overview_shows_what_is_in_progress_or_in_force(browser: Browser, site: Site) -> None:
+def test_overview_shows_what_is_in_progress_or_in_force(browser: Browser, site: WebServer) -> None:
     site.show(healthy())
     page = visit(browser, site)
     notices = page.get_by_role("region", name="Notices")
@@ -104,7 +104,7 @@ def test_overview_shows_what_is_in_progress_or_in_force(browser: Browser, site: 
     expect(notices).to_have_count(0)
 
 
-def test_problem_outside_the_pools_is_the_heading(browser: Browser, site: Site) -> None:
+def test_problem_outside_the_pools_is_the_heading(browser: Browser, site: WebServer) -> None:
     site.show(samples.github_down(time.time()))
     page = visit(browser, site)
     expect(heading(page)).to_contain_text("GitHub")
@@ -114,7 +114,7 @@ def test_problem_outside_the_pools_is_the_heading(browser: Browser, site: Site) 
     expect(page.get_by_role("list", name="Components")).to_contain_text("0 of 3 healthy")
 
 
-def test_page_without_updates_does_not_look_healthy(browser: Browser, site: Site) -> None:
+def test_page_without_updates_does_not_look_healthy(browser: Browser, site: WebServer) -> None:
     site.show(healthy())
     page = browser.new_page()
     page.clock.install()
@@ -126,7 +126,7 @@ def test_page_without_updates_does_not_look_healthy(browser: Browser, site: Site
     expect(page).to_have_title("No updates · arc-monitor")
 
 
-def test_overflow_and_shedding_are_shown_as_routine(browser: Browser, site: Site) -> None:
+def test_overflow_and_shedding_are_shown_as_routine(browser: Browser, site: WebServer) -> None:
     site.show(fleets.overflowing(time.time()))
     page = visit(browser, site)
     expect(heading(page)).to_have_text("No open incidents")
@@ -141,7 +141,7 @@ def test_overflow_and_shedding_are_shown_as_routine(browser: Browser, site: Site
     expect(page.locator("main :is(.tone-warn, .tone-bad)")).to_have_count(0)
 
 
-def test_filter_and_order_are_in_the_address(browser: Browser, site: Site) -> None:
+def test_filter_and_order_are_in_the_address(browser: Browser, site: WebServer) -> None:
     site.show(fleets.small(time.time()))
     page = visit(browser, site)
     search, names = page.get_by_role("searchbox"), pool_names(page)
@@ -164,7 +164,7 @@ def test_filter_and_order_are_in_the_address(browser: Browser, site: Site) -> No
     expect(names).to_have_count(3)
 
 
-def test_table_shows_200_pools_and_the_rest_on_request(browser: Browser, site: Site) -> None:
+def test_table_shows_200_pools_and_the_rest_on_request(browser: Browser, site: WebServer) -> None:
     site.show(samples.large(42, 10, time.time()))
     page = visit(browser, site)
     expect(pool_names(page)).to_have_count(200)
@@ -173,7 +173,7 @@ def test_table_shows_200_pools_and_the_rest_on_request(browser: Browser, site: S
     expect(pool_names(page)).to_have_count(210)
 
 
-def test_keyboard_reaches_a_members_evidence_which_stays_open(browser: Browser, site: Site) -> None:
+def test_keyboard_reaches_a_members_evidence_which_stays_open(browser: Browser, site: WebServer) -> None:
     site.show(samples.conflict(time.time()))
     page = visit(browser, site)
     page.keyboard.press("Tab")
@@ -194,7 +194,7 @@ def test_keyboard_reaches_a_members_evidence_which_stays_open(browser: Browser, 
     expect(evidence).to_be_visible()
 
 
-def test_old_fragment_urls_lead_to_the_views(browser: Browser, site: Site) -> None:
+def test_old_fragment_urls_lead_to_the_views(browser: Browser, site: WebServer) -> None:
     status = replace(samples.drifted(time.time()), grafana_url="https://grafana.example/")
     site.show(status)
     page = visit(browser, site, "#pool/gpu-a100")
@@ -209,7 +209,7 @@ def test_old_fragment_urls_lead_to_the_views(browser: Browser, site: Site) -> No
     expect(heading(page)).to_have_text("Pool not found")
 
 
-def test_hostile_names_stay_text_in_every_view(browser: Browser, site: Site) -> None:
+def test_hostile_names_stay_text_in_every_view(browser: Browser, site: WebServer) -> None:
     status = fleets.loaded(samples.hostile(HOSTILE, time.time()))
     status = fleets.with_incident(status, [HOSTILE], Cause(HOSTILE, HOSTILE, HOSTILE), Service.DOWN, 1, HOSTILE)
     status = fleets.with_chore(status, HOSTILE, HOSTILE, [HOSTILE], HOSTILE)
@@ -227,7 +227,7 @@ def test_hostile_names_stay_text_in_every_view(browser: Browser, site: Site) -> 
         assert page.evaluate("document.documentElement.scrollWidth") <= SIZES["phone"]["width"], path
 
 
-def test_right_to_left_names_keep_their_order(browser: Browser, site: Site) -> None:
+def test_right_to_left_names_keep_their_order(browser: Browser, site: WebServer) -> None:
     names = ["בנייה", "בדיקות"]
     site.show(fleets.with_chore(healthy(), "StandbyUntested", "Untested standby", names, ""))
     page = visit(browser, site)
@@ -240,7 +240,7 @@ def test_right_to_left_names_keep_their_order(browser: Browser, site: Site) -> N
     assert sorted(names, key=lambda name: page.get_by_text(names[0]).evaluate(left, name)) == names
 
 
-def test_stranded_jobs_are_on_the_overview_until_they_are_freed(browser: Browser, site: Site) -> None:
+def test_stranded_jobs_are_on_the_overview_until_they_are_freed(browser: Browser, site: WebServer) -> None:
     now = time.time()
     behind = samples.left_behind(now)
     site.show(replace(healthy(now), switches=(replace(samples.ended(now), stranded=behind),)))
@@ -252,7 +252,7 @@ def test_stranded_jobs_are_on_the_overview_until_they_are_freed(browser: Browser
     expect(page.get_by_role("region", name="Notices")).to_have_count(0)
 
 
-def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser, site: Site) -> None:
+def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser, site: WebServer) -> None:
     prose = ["Wait: it clears by itself.", "Keep it closed: arc-monitor explain west-1 shows how to fail back."]
     commands = [f"{program}do 'it all'" for program in COMMANDS]
     subject = Subject(SubjectKind.MEMBER, "linux-x64@west-1")
@@ -267,7 +267,7 @@ def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser,
     assert page.evaluate("navigator.clipboard.readText()") == commands[1]
 
 
-def test_outlook_puts_its_time_before_the_condition(browser: Browser, site: Site) -> None:
+def test_outlook_puts_its_time_before_the_condition(browser: Browser, site: WebServer) -> None:
     site.show(healthy())
     render = """async (sentence) => {
       const [{ outlook }, { h }, { now }] = await Promise.all(
@@ -279,7 +279,7 @@ def test_outlook_puts_its_time_before_the_condition(browser: Browser, site: Site
 
 
 @pytest.mark.parametrize("lead", ["Previously healthy. Xy:", "was healthy: Xy:"], ids=["current", "older version"])
-def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: Site, lead: str) -> None:
+def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: WebServer, lead: str) -> None:
     now, pools = time.time(), ("linux-x64", "gpu-a100")
     entries = [
         HistoryEntry(now - 5.0, "", "rescue begun", "kim re-runs acme/web#1", by="kim"),
@@ -321,7 +321,7 @@ def test_overview_and_incident_page_lead_to_the_approval_behind_a_token(browser:
 
 
 @pytest.mark.parametrize("broken", ["no JavaScript", "a script that does not load"])
-def test_page_without_scripts_shows_the_problem_and_its_command(browser: Browser, site: Site, broken: str) -> None:
+def test_page_without_scripts_shows_the_problem_and_its_command(browser: Browser, site: WebServer, broken: str) -> None:
     site.show(fleets.small(time.time()))
     page = browser.new_page(java_script_enabled=broken != "no JavaScript")
     page.route("**/static/parts.js", lambda route: route.abort())

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 from support.web.browser import SCREENSHOTS, SIZES, browser, visit
-from support.web.nights import NIGHTS
+from support.web.outage_states import NIGHTS
 from support.web.site import serving
 
 from monitor.status.build import document

@@ -14,7 +14,7 @@ from itertools import groupby
 from pathlib import Path
 
 import pytest
-from support.cli.site import AWAY, HOME, Process, Served, Site, codes, new_site, new_world, poll, pool
+from support.cli.site import AWAY, HOME, Process, ServedWorld, Site, codes, new_site, new_world, poll, pool
 from support.integration.disk import Disk, Limit, file_system, mountable
 
 from monitor.cli.options import Exit
@@ -30,14 +30,14 @@ TIMEOUT = 60.0
 
 
 @dataclass
-class Stage:
+class FullDiskRig:
     """A world, a daemon whose store is on a disk, and all write requests to GitHub.
 
     Attributes:
         unwritten: requests that came while the store had no switch with that gate.
     """
 
-    served: Served
+    served: ServedWorld
     site: Site
     disk: Disk
     stack: ExitStack
@@ -137,15 +137,15 @@ def disk(tmp_path: Path) -> Iterator[Disk]:
 
 
 @pytest.fixture
-def stage(disk: Disk, tmp_path: Path) -> Iterator[Stage]:
+def stage(disk: Disk, tmp_path: Path) -> Iterator[FullDiskRig]:
     with new_world() as served, ExitStack() as stack:
         site = stack.enter_context(new_site(tmp_path, served, defaults={"verify_within": "2m"}))
-        stage = Stage(served, site, disk, stack)
+        stage = FullDiskRig(served, site, disk, stack)
         yield stage
         assert site.daemon is None or "Traceback" not in site.daemon.output()
 
 
-def test_full_disk_blocks_a_failover_until_space_is_freed(stage: Stage) -> None:
+def test_full_disk_blocks_a_failover_until_space_is_freed(stage: FullDiskRig) -> None:
     stage.start()
     before = stage.history()
     stage.fill()
@@ -168,7 +168,7 @@ def held_by_the_store(status: StatusDocument) -> bool | None:
 
 
 @pytest.mark.parametrize("ends", [False, True], ids=["it lives on", "killed and started anew"])
-def test_full_disk_during_a_switch_pauses_it_until_space_is_freed(stage: Stage, *, ends: bool) -> None:
+def test_full_disk_during_a_switch_pauses_it_until_space_is_freed(stage: FullDiskRig, *, ends: bool) -> None:
     daemon = stage.start()
     before = stage.history()
     with stage.served.rule(f"PUT .*/runner-groups/{stage.group(AWAY)}/", delay=TIMEOUT) as held:
@@ -195,7 +195,7 @@ def test_full_disk_during_a_switch_pauses_it_until_space_is_freed(stage: Stage, 
     assert stage.site.stop() == 0
 
 
-def test_restart_on_a_full_disk_keeps_monitoring_and_commands_fail_in_one_line(stage: Stage) -> None:
+def test_restart_on_a_full_disk_keeps_monitoring_and_commands_fail_in_one_line(stage: FullDiskRig) -> None:
     if isinstance(stage.disk, Limit):
         pytest.skip("a limit is one process's own: a command and a new daemon would find room")
     stage.start()
@@ -214,7 +214,7 @@ def test_restart_on_a_full_disk_keeps_monitoring_and_commands_fail_in_one_line(s
     assert stage.site.stop() == 0
 
 
-def test_full_disk_at_first_start_exits_with_a_one_line_error(stage: Stage) -> None:
+def test_full_disk_at_first_start_exits_with_a_one_line_error(stage: FullDiskRig) -> None:
     if isinstance(stage.disk, Limit):
         pytest.skip("a limit from outside comes after the start")
     stage.disk.fill(0)

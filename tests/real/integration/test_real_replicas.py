@@ -17,8 +17,8 @@ from typing import Any
 
 import pytest
 import yaml
-from support.cli.site import AWAY, HOME, TIMEOUT, UNHURRIED, Process, Served, Site, new_site, new_world, poll
-from support.integration.wire import Wire, wire
+from support.cli.site import AWAY, HOME, LONG_TIMEOUTS, TIMEOUT, Process, ServedWorld, Site, new_site, new_world, poll
+from support.integration.wire import CuttableProxy, wire
 from support.kube.controlplane import STATE, ControlPlane
 
 from monitor.model.errors import Transient
@@ -40,17 +40,17 @@ NAMES = (f"replicas-{number}" for number in itertools.count())
 
 
 @dataclass
-class Stage:
+class ReplicaRig:
     """A world, a place for the state, and up to two sites on them. ``sites[0]`` leads until something happens to it."""
 
     plane: ControlPlane
-    served: Served
+    served: ServedWorld
     folder: Path
     stack: ExitStack
     name: str = field(default_factory=lambda: next(NAMES))
     sites: list[Site] = field(default_factory=list)
 
-    def add(self, *, through: Wire | None = None, token: str = "", timing: Mapping[str, str] = TIMING) -> Site:
+    def add(self, *, through: CuttableProxy | None = None, token: str = "", timing: Mapping[str, str] = TIMING) -> Site:
         """Add a replica, and start its daemon."""
         place = self.folder / f"site-{len(self.sites)}"
         place.mkdir()
@@ -68,7 +68,7 @@ class Stage:
         site.start()
         return site
 
-    def pair(self, *, through: Wire | None = None, token: str = "") -> tuple[Site, Site]:
+    def pair(self, *, through: CuttableProxy | None = None, token: str = "") -> tuple[Site, Site]:
         """The leader, ready for a switch, and its follower; the leader alone goes ``through`` the wire."""
         first = self.add(through=through, token=token)
         first.until(lambda status: status.leader or None)
@@ -147,9 +147,9 @@ def _group(world: World, cluster: str) -> int:
 
 
 @pytest.fixture
-def stage(plane: ControlPlane, tmp_path: Path) -> Iterator[Stage]:
+def stage(plane: ControlPlane, tmp_path: Path) -> Iterator[ReplicaRig]:
     with new_world() as served, ExitStack() as stack:
-        stage = Stage(plane, served, tmp_path, stack)
+        stage = ReplicaRig(plane, served, tmp_path, stack)
         yield stage
         for site in stage.sites:
             assert "Traceback" not in (site.folder / "daemon.log").read_text("utf-8")
@@ -161,7 +161,7 @@ def killed(site: Site) -> None:
 
 
 @pytest.mark.parametrize("phase", [Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING])
-def test_a_leader_killed_in_this_phase_is_replaced_and_the_switch_is_finished(stage: Stage, phase: Phase) -> None:
+def test_a_leader_killed_in_this_phase_is_replaced_and_the_switch_is_finished(stage: ReplicaRig, phase: Phase) -> None:
     first, second = stage.pair()
     with ExitStack() as held:
         if phase is Phase.VERIFYING:
@@ -180,7 +180,7 @@ def test_a_leader_killed_in_this_phase_is_replaced_and_the_switch_is_finished(st
     stage.finished(second)
 
 
-def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: Stage) -> None:
+def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: ReplicaRig) -> None:
     first, second = stage.pair()
     assert first.daemon is not None
     with stage.refused(HOME):
@@ -198,7 +198,7 @@ def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: Stag
     assert stage.served.serving() == {HOME}
 
 
-def test_leader_cut_off_from_github_keeps_the_lease_and_finishes_the_switch(stage: Stage) -> None:
+def test_leader_cut_off_from_github_keeps_the_lease_and_finishes_the_switch(stage: ReplicaRig) -> None:
     token = stage.served.do(lambda world: world.github.add_token("its-own").value)
     first, second = stage.pair(token=token)
     holder = stage.lease()
@@ -220,7 +220,7 @@ def test_leader_cut_off_from_github_keeps_the_lease_and_finishes_the_switch(stag
     assert stage.lease() == holder
 
 
-def test_a_leader_cut_off_from_the_store_stops_before_the_other_begins(stage: Stage) -> None:
+def test_a_leader_cut_off_from_the_store_stops_before_the_other_begins(stage: ReplicaRig) -> None:
     through = stage.stack.enter_context(wire(stage.plane.server))
     first, second = stage.pair(through=through)
     assert first.daemon is not None
@@ -238,8 +238,8 @@ def test_a_leader_cut_off_from_the_store_stops_before_the_other_begins(stage: St
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_stopped_switch_pauses_between_two_steps(stage: Stage, number: signal.Signals) -> None:
-    first = stage.add(timing=TIMING | UNHURRIED)
+def test_a_stopped_switch_pauses_between_two_steps(stage: ReplicaRig, number: signal.Signals) -> None:
+    first = stage.add(timing=TIMING | LONG_TIMEOUTS)
     first.until(lambda status: status.leader or None)
     first.ready()
     assert first.daemon is not None

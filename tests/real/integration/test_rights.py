@@ -32,7 +32,7 @@ pytestmark = pytest.mark.real("kube-apiserver")
 
 
 @dataclass(frozen=True)
-class Site:
+class RbacRig:
     """One cluster, GitHub, and a configuration that reaches both."""
 
     region: Region
@@ -47,9 +47,9 @@ class Site:
 
 
 @pytest.fixture(scope="module")
-def site(regions: dict[str, Region], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+def site(regions: dict[str, Region], tmp_path_factory: pytest.TempPathFactory) -> Iterator[RbacRig]:
     with scene({HOME: regions[HOME]}, held_port()) as made:
-        yield Site(regions[HOME], patient(write_configuration(tmp_path_factory.mktemp("daemon"), made)))
+        yield RbacRig(regions[HOME], patient(write_configuration(tmp_path_factory.mktemp("daemon"), made)))
 
 
 def cluster(status: StatusDocument) -> ClusterDoc:
@@ -57,7 +57,7 @@ def cluster(status: StatusDocument) -> ClusterDoc:
     return status.regions[0].clusters[0]
 
 
-def test_shipped_permissions_are_enough_to_read_everything(site: Site) -> None:
+def test_shipped_permissions_are_enough_to_read_everything(site: RbacRig) -> None:
     code, rows = site.check()
 
     assert {name: row["text"] for name, row in rows.items() if row["result"] != "pass"} == {}
@@ -75,7 +75,9 @@ def test_shipped_permissions_are_enough_to_read_everything(site: Site) -> None:
 
 
 @pytest.mark.parametrize(("group", "resource", "verb"), rights(), ids=lambda part: part or "core")
-def test_each_missing_permission_fails_the_check_and_is_named(site: Site, group: str, resource: str, verb: str) -> None:
+def test_each_missing_permission_fails_the_check_and_is_named(
+    site: RbacRig, group: str, resource: str, verb: str
+) -> None:
     with site.region.without_right(resource, verb):
         code, rows = site.check()
 
@@ -103,7 +105,7 @@ def state_rules() -> list[dict[str, list[str]]]:
 
 
 @pytest.fixture(scope="module")
-def store(site: Site) -> StoreSettings:
+def store(site: RbacRig) -> StoreSettings:
     """The state kept in the cluster, by the service account that is shipped for it."""
     plane = site.region.plane
     plane.apply(DEPLOY / "state-rbac.yaml")
@@ -120,7 +122,7 @@ def tried(store: StoreSettings) -> Tried:
 
 @pytest.mark.parametrize(("group", "resource", "verb"), state_rights(), ids=lambda part: part or "core")
 def test_each_missing_store_permission_is_named(
-    site: Site, store: StoreSettings, group: str, resource: str, verb: str
+    site: RbacRig, store: StoreSettings, group: str, resource: str, verb: str
 ) -> None:
     fewer = [
         {"apiGroups": [each], "resources": [one], "verbs": [way]}

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from support.cli.site import Process, Served, Site, new_site, new_world
+from support.cli.site import Process, ServedWorld, Site, new_site, new_world
 from support.kube.controlplane import STATE, ControlPlane
 
 from monitor.cli.options import Exit
@@ -20,12 +20,12 @@ TIMING = {"lease": "8s", "quiet_start": "1s"}
 
 
 @pytest.fixture(scope="module")
-def served() -> Iterator[Served]:
+def served() -> Iterator[ServedWorld]:
     with new_world() as world:
         yield world
 
 
-def _site(stack: ExitStack, folder: Path, served: Served, kubeconfig: Path) -> tuple[Site, Process]:
+def _site(stack: ExitStack, folder: Path, served: ServedWorld, kubeconfig: Path) -> tuple[Site, Process]:
     folder.mkdir()
     site = stack.enter_context(new_site(folder, served, timing=TIMING))
     site.document["store"] = {"kubernetes": {"namespace": "arc-monitor", "kubeconfig": str(kubeconfig)}}
@@ -35,7 +35,7 @@ def _site(stack: ExitStack, folder: Path, served: Served, kubeconfig: Path) -> t
 
 
 def test_a_killed_leader_is_replaced_and_commands_reach_the_new_one(
-    plane: ControlPlane, served: Served, tmp_path: Path
+    plane: ControlPlane, served: ServedWorld, tmp_path: Path
 ) -> None:
     kubeconfig = plane.kubeconfig(tmp_path / "management", STATE)
     with ExitStack() as stack:

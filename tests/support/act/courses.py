@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from support.act.stage import API, CANARY, SOURCE, TARGET, WEB, Groups, Moves, Process, Stage, image
+from support.act.stage import API, CANARY, SOURCE, TARGET, WEB, Groups, PhaseTransitions, Process, SwitchRig, image
 from support.decide.scene import EU, US, Scene, pool, verdict
 
 from monitor.act.plan import Cause
@@ -14,19 +14,19 @@ from monitor.model.fleet import GateRef, Mode, Order, Policy, Serve
 from monitor.model.switch import Course, Intent, Phase, PoolState, SwitchKind
 from monitor.model.verdict import Assessment, GateState, SubjectKind
 
-Planned = Callable[[Stage, Process], Awaitable[Move]]
+Planned = Callable[[SwitchRig, Process], Awaitable[Move]]
 
 
 def cause(kind: SwitchKind) -> Cause:
     return Cause(kind, "ann", "a test", "Planned", automatic=False)
 
 
-async def to_us(stage: Stage, process: Process) -> Move:
+async def to_us(stage: SwitchRig, process: Process) -> Move:
     return plan_move(stage.fleet, dict(await process.store.pools()), stage.fleet.pools["linux"], EU, US)
 
 
 def out_of(cluster: str) -> Planned:
-    async def wanted(stage: Stage, process: Process) -> Move:
+    async def wanted(stage: SwitchRig, process: Process) -> Move:
         member = stage.fleet.pools["linux"].member(cluster)
         situation = replace(stage.scene.with_states(), pools=await process.store.pools())
         (plan_move,) = draining(stage.fleet, (member,), stage.scene.assessment, situation, force=False)
@@ -36,7 +36,7 @@ def out_of(cluster: str) -> Planned:
 
 
 def back_into(cluster: str) -> Planned:
-    async def wanted(stage: Stage, process: Process) -> Move:
+    async def wanted(stage: SwitchRig, process: Process) -> Move:
         situation = replace(stage.scene.with_states(), pools=await process.store.pools())
         member = stage.fleet.pools["linux"].member(cluster)
         (origin,) = await process.store.intents(since=0.0)
@@ -45,37 +45,37 @@ def back_into(cluster: str) -> Planned:
     return wanted
 
 
-async def undone(stage: Stage, process: Process) -> Move:
+async def undone(stage: SwitchRig, process: Process) -> Move:
     situation = replace(stage.scene.with_states(), pools=await process.store.pools())
     (origin,) = await process.store.intents(since=0.0)
     return undoing(origin, {}, stage.scene.assessment, situation, force=False)
 
 
-async def a_visit(stage: Stage, process: Process) -> Move:
+async def a_visit(stage: SwitchRig, process: Process) -> Move:
     situation = replace(stage.scene.with_states(), pools=await process.store.pools())
     return drilling(stage.fleet, stage.fleet.pools["linux"], "", stage.scene.assessment, situation, stage.clock.now())
 
 
-def standby() -> Stage:
-    return Stage(Path())
+def standby() -> SwitchRig:
+    return SwitchRig(Path())
 
 
-def with_a_guest() -> Stage:
+def standby_with_extra_repository() -> SwitchRig:
     """Return a stage in which a user has added a repository to the standby's group."""
-    return Stage(Path(), groups=Groups({SOURCE: image(SOURCE, WEB, CANARY), TARGET: image(TARGET, API, CANARY)}))
+    return SwitchRig(Path(), groups=Groups({SOURCE: image(SOURCE, WEB, CANARY), TARGET: image(TARGET, API, CANARY)}))
 
 
-def active_active() -> Stage:
+def active_active() -> SwitchRig:
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.AUTO, serve=Serve.ALL)),))
     scene.states["linux"] = PoolState("linux", 0, (EU, US))
     scene.gates[f"linux@{US}"] = GateState.OPEN
     both = Groups({SOURCE: image(SOURCE, WEB, CANARY), TARGET: image(TARGET, WEB, CANARY)})
-    return Stage(Path(), scene, both)
+    return SwitchRig(Path(), scene, both)
 
 
-def fence_first() -> Stage:
+def fence_first() -> SwitchRig:
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.AUTO, order=Order.FENCE_FIRST)),))
-    return Stage(Path(), scene)
+    return SwitchRig(Path(), scene)
 
 
 @dataclass(frozen=True)
@@ -84,7 +84,7 @@ class Case:
 
     kind: SwitchKind
     course: Course
-    made: Callable[[], Stage]
+    made: Callable[[], SwitchRig]
     wanted: Planned
     first: tuple[SwitchKind, Planned] | None = None
     both_shut: bool = False
@@ -96,14 +96,20 @@ CASES = {
     "fence-first": Case(SwitchKind.SWITCHOVER, Course.FENCE_FIRST, fence_first, to_us, both_shut=True),
     "drain": Case(SwitchKind.DRAIN, Course.SHUT_ONLY, active_active, out_of(EU)),
     "resume": Case(SwitchKind.RESUME, Course.OPEN_ONLY, active_active, back_into(EU), (SwitchKind.DRAIN, out_of(EU))),
-    "standby": Case(SwitchKind.RESUME, Course.OPEN_ONLY, with_a_guest, back_into(US), (SwitchKind.DRAIN, out_of(US))),
+    "standby": Case(
+        SwitchKind.RESUME,
+        Course.OPEN_ONLY,
+        standby_with_extra_repository,
+        back_into(US),
+        (SwitchKind.DRAIN, out_of(US)),
+    ),
     "undo": Case(SwitchKind.UNDO, Course.MAKE_BEFORE_BREAK, standby, undone, (SwitchKind.FAILOVER, to_us)),
     "undo-drain": Case(SwitchKind.UNDO, Course.OPEN_ONLY, active_active, undone, (SwitchKind.DRAIN, out_of(EU))),
     "drill": Case(SwitchKind.DRILL, Course.VISIT, standby, a_visit),
 }
 
 
-async def prepared(case: Case, path: Path, moves: Moves | None = None) -> Stage:
+async def prepared(case: Case, path: Path, moves: PhaseTransitions | None = None) -> SwitchRig:
     """A stage on which the case can begin."""
     stage = case.made()
     stage.path = path
@@ -123,13 +129,13 @@ async def prepared(case: Case, path: Path, moves: Moves | None = None) -> Stage:
     return stage
 
 
-def jobs(stage: Stage) -> Assessment:
+def jobs(stage: SwitchRig) -> Assessment:
     """An assessment in which a job has just started everywhere."""
     at = stage.clock.now() + 1
     return replace(stage.scene.assessment, last_job_at={f"linux@{US}": at, f"linux@{EU}": at})
 
 
-async def stopped_in(case: Case, stage: Stage, phase: Phase) -> Intent:
+async def stopped_in(case: Case, stage: SwitchRig, phase: Phase) -> Intent:
     """Start the case's switch, and advance it until it reaches a phase."""
     process = stage.process()
     intent = await process.starter.begin(await case.wanted(stage, process), cause(case.kind))
@@ -141,23 +147,23 @@ async def stopped_in(case: Case, stage: Stage, phase: Phase) -> Intent:
     return intent
 
 
-async def carry(stage: Stage, intent: Intent, *, proven: bool = True) -> Intent:
+async def carry(stage: SwitchRig, intent: Intent, *, proven: bool = True) -> Intent:
     process = stage.process()
     after = await stage.carry_on(process, intent, jobs(stage) if proven else stage.scene.assessment)
     await process.store.close()
     return after
 
 
-def shut(stage: Stage, ref: GateRef) -> None:
+def shut(stage: SwitchRig, ref: GateRef) -> None:
     """Remove all repositories but the canary from a gate, as Terraform or an operator might."""
     stage.groups.images[ref] = image(ref, CANARY)
 
 
-def serving(stage: Stage) -> set[GateRef]:
+def serving(stage: SwitchRig) -> set[GateRef]:
     return {ref for ref, one in stage.groups.images.items() if WEB in one.repositories}
 
 
-def seen(stage: Stage, *, proven: bool = False) -> Assessment:
+def seen(stage: SwitchRig, *, proven: bool = False) -> Assessment:
     """The gates as they were read a moment ago."""
     base = jobs(stage) if proven else stage.scene.assessment
     gates = {

@@ -1,6 +1,6 @@
 """Start a switch on a stage, and run the executor until it ends."""
 
-from support.act.stage import AUTOMATIC, Stage
+from support.act.stage import AUTOMATIC, SwitchRig
 
 from monitor.act.plan import Cause
 from monitor.model.switch import Intent
@@ -9,7 +9,7 @@ ENOUGH = 12
 """Cycles within which an unblocked switch must have ended."""
 
 
-async def settle(stage: Stage, *, job: bool = True) -> Intent:
+async def settle(stage: SwitchRig, *, job: bool = True) -> Intent:
     """Run the current intent to its end in a new process."""
     process = stage.process()
     try:
@@ -25,7 +25,7 @@ async def settle(stage: Stage, *, job: bool = True) -> Intent:
         await process.store.close()
 
 
-async def begin(stage: Stage, cause: Cause = AUTOMATIC) -> Intent:
+async def begin(stage: SwitchRig, cause: Cause = AUTOMATIC) -> Intent:
     process = stage.process()
     try:
         return await process.starter.begin(await stage.wanted(process), cause)

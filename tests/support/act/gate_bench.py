@@ -44,7 +44,7 @@ class Interrupted:
 
 
 @dataclass
-class Bench:
+class GateContractRig:
     """One strategy under test, with an open gate for the member in ``EU`` and a closed one for the member in ``US``.
 
     Attributes:
@@ -105,14 +105,14 @@ def _world(
     return world, clock, proxy, GitHubClient(settings, http, clock)
 
 
-def access_of_organization(folder: Path) -> Bench:
+def access_of_organization(folder: Path) -> GateContractRig:
     """``runner-group-access`` over the runner groups of an organisation."""
     world, clock, proxy, client = _world(folder)
     github = world.github
     web, api, canary, unrelated = github.repositories_of(github.home)
     github.add_group("arc-eu", (web, api, canary))
     github.add_group("arc-us", (canary,))
-    return Bench(
+    return GateContractRig(
         world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNNER_GROUP_ACCESS],
         {EU: GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "arc-eu"),
@@ -126,7 +126,7 @@ def access_of_organization(folder: Path) -> Bench:
     )  # fmt: skip
 
 
-def access_of_enterprise(folder: Path) -> Bench:
+def access_of_enterprise(folder: Path) -> GateContractRig:
     """``runner-group-access`` over the runner groups of an enterprise, which list organisations."""
     world, clock, proxy, client = _world(folder, "https://github.example/enterprises/globex")
     github = world.github
@@ -135,7 +135,7 @@ def access_of_enterprise(folder: Path) -> Bench:
     github.add_group("arc-eu", account=globex, organizations=(one, two, canary))
     github.add_group("arc-us", account=globex, organizations=(canary,))
     ref = GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "globex", "arc-eu", enterprise=True)
-    return Bench(
+    return GateContractRig(
         world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNNER_GROUP_ACCESS],
         {EU: ref, US: replace(ref, group="arc-us")},
@@ -148,7 +148,7 @@ def access_of_enterprise(folder: Path) -> Bench:
     )  # fmt: skip
 
 
-def scale_set_group(folder: Path) -> Bench:
+def scale_set_group(folder: Path) -> GateContractRig:
     """``scale-set-group``: the sets are both called ``linux``, so that each has a parking group of its own."""
     world, clock, proxy, client = _world(folder, actions_service=True)
     github = world.github
@@ -160,7 +160,7 @@ def scale_set_group(folder: Path) -> Bench:
         made[cluster] = github.create_scale_set(home.id if cluster == EU else parked.id, "linux")
     ref = GateRef(GateStrategy.SCALE_SET_GROUP, "acme", "acme", "arc-eu", "linux", "parked-eu")
     bystander = next(one for one in github.scale_sets.values() if one.name == "other")
-    return Bench(
+    return GateContractRig(
         world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.SCALE_SET_GROUP],
         {EU: ref, US: replace(ref, group="arc-us", parking_group="parked-us")},
@@ -171,17 +171,17 @@ def scale_set_group(folder: Path) -> Bench:
     )  # fmt: skip
 
 
-def variable_of_organization(folder: Path) -> Bench:
+def variable_of_organization(folder: Path) -> GateContractRig:
     """``runs-on-variable`` of an organisation, which only some repositories may read."""
     return _variable(folder, "")
 
 
-def variable_of_repository(folder: Path) -> Bench:
+def variable_of_repository(folder: Path) -> GateContractRig:
     """``runs-on-variable`` of a repository."""
     return _variable(folder, "web")
 
 
-def _variable(folder: Path, repository: str) -> Bench:
+def _variable(folder: Path, repository: str) -> GateContractRig:
     world, clock, proxy, client = _world(folder, f"{ORGANISATION}/{repository}".rstrip("/"), variables=True)
     github = world.github
     web, api, *_ = github.repositories_of(github.home)
@@ -211,7 +211,7 @@ def _variable(folder: Path, repository: str) -> Bench:
         kept = repository or (found and found.visibility == "selected" and found.repositories == {web.id, api.id})
         return bool(kept and other and other.value == "untouched")
 
-    return Bench(
+    return GateContractRig(
         world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNS_ON_VARIABLE],
         {EU: ref, US: replace(ref, scale_set="linux-us")},

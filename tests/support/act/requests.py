@@ -3,7 +3,7 @@
 from dataclasses import replace
 from pathlib import Path
 
-from support.act.stage import Process, Stage
+from support.act.stage import Process, SwitchRig
 from support.decide.scene import NOW, Scene, pool
 
 from monitor.act.command_plans import CycleResult
@@ -15,7 +15,7 @@ from monitor.model.switch import Proposal
 
 
 async def ask(
-    stage: Stage,
+    stage: SwitchRig,
     verb: Verb,
     target: str = "",
     arguments: dict[str, str] | None = None,
@@ -43,7 +43,7 @@ async def ask(
         await process.store.close()
 
 
-async def serve(stage: Stage, process: Process, commands: Commands | None = None) -> None:
+async def serve(stage: SwitchRig, process: Process, commands: Commands | None = None) -> None:
     """Run one turn of the leader. Without ``commands``, the leader has just started."""
     assessment = stage.assessment(job_at=stage.clock.now())
     situation = replace(stage.scene.with_states(), proposals=await process.store.proposals())
@@ -54,9 +54,9 @@ async def serve(stage: Stage, process: Process, commands: Commands | None = None
         await stage.carry_on(process, intent, assessment)
 
 
-async def proposed(tmp_path: Path) -> Stage:
+async def proposed(tmp_path: Path) -> SwitchRig:
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.PROPOSE)),)).fail()
-    stage = Stage(tmp_path / "state.db", scene)
+    stage = SwitchRig(tmp_path / "state.db", scene)
     await stage.adopt()
     wish = decide(stage.fleet, stage.assessment(), scene.with_states(), NOW)["linux"]
     process = stage.process()

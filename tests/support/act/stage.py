@@ -33,7 +33,7 @@ class Killed(BaseException):
 
 
 @dataclass
-class Fuse:
+class CrashTrigger:
     """Kills the process at its n-th call; counts calls when it has no n."""
 
     at: int | None = None
@@ -77,7 +77,7 @@ def applied(image: GateImage, call: Call) -> GateImage:
 class FakeGate:
     """The real strategy's pure functions on top of ``Groups``. The process may be killed at each call."""
 
-    def __init__(self, groups: Groups, fuse: Fuse) -> None:
+    def __init__(self, groups: Groups, fuse: CrashTrigger) -> None:
         self.groups, self.fuse = groups, fuse
 
     def state(self, image: GateImage, access: Access, canary: frozenset[str]) -> GateState:
@@ -113,7 +113,7 @@ class FakeGate:
 
 
 @dataclass
-class Moves:
+class PhaseTransitions:
     """The stored phase transitions, each with its switch's course."""
 
     made: set[tuple[Phase, Phase, Course]] = field(default_factory=set)
@@ -122,14 +122,14 @@ class Moves:
         self.made.add((before, intent.phase, intent.course))
 
 
-class FusedStore(SqliteStore):
+class CrashingStore(SqliteStore):
     """The real store; the process may die before or after each of its writes. What it holds outlives every process."""
 
-    fuse: Fuse
-    moves: "Moves"
+    fuse: CrashTrigger
+    moves: "PhaseTransitions"
 
     @classmethod
-    def after(cls, held: SqliteStore | None, clock: FakeClock) -> "FusedStore":
+    def after(cls, held: SqliteStore | None, clock: FakeClock) -> "CrashingStore":
         """Return a store for the next process, with the data of the previous ones."""
         fresh = cls.in_memory(clock)
         return fresh if held is None else cls(":memory:", clock, held._connection, None)
@@ -160,7 +160,7 @@ class FusedStore(SqliteStore):
         self.fuse.burn()
 
 
-class Held:
+class FakeLease:
     """A lease whose remaining time the test controls."""
 
     def __init__(self, seconds: float = 60.0) -> None:
@@ -180,14 +180,14 @@ class Held:
 class Process:
     """The components of one daemon process that carry out switches."""
 
-    store: FusedStore
+    store: CrashingStore
     starter: SwitchStarter
     executor: Executor
     gate: FakeGate
 
 
 @dataclass
-class Stage:
+class SwitchRig:
     """The world that outlives the process."""
 
     path: Path
@@ -196,11 +196,11 @@ class Stage:
         default_factory=lambda: Groups({SOURCE: image(SOURCE, WEB, API, CANARY), TARGET: image(TARGET, CANARY)})
     )
     clock: FakeClock = field(default_factory=lambda: FakeClock(NOW))
-    lease: Held = field(default_factory=Held)
-    moves: Moves = field(default_factory=Moves)
+    lease: FakeLease = field(default_factory=FakeLease)
+    moves: PhaseTransitions = field(default_factory=PhaseTransitions)
     stopped: str = ""
     removed: Collection[str] = ()
-    held: FusedStore | None = None
+    held: CrashingStore | None = None
 
     @property
     def fleet(self) -> Fleet:
@@ -210,10 +210,10 @@ class Stage:
         }
         return replace(fleet, pools=pools)
 
-    def process(self, fuse: Fuse | None = None) -> Process:
+    def process(self, fuse: CrashTrigger | None = None) -> Process:
         """Start a process on what is stored."""
-        fuse = fuse or Fuse()
-        store = FusedStore.after(self.held, self.clock)
+        fuse = fuse or CrashTrigger()
+        store = CrashingStore.after(self.held, self.clock)
         self.held = store
         store.fuse, store.moves = fuse, self.moves
         gate = FakeGate(self.groups, fuse)

@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 
-class Mood(Enum):
+class ResponseMode(Enum):
     """How a path answers."""
 
     HEALTHY = "accepts requests"
@@ -30,7 +30,7 @@ class Inbox:
     def __init__(self) -> None:
         self.came: defaultdict[str, list[Any]] = defaultdict(list)
         self.asked: defaultdict[str, int] = defaultdict(int)
-        self._moods: defaultdict[str, Mood] = defaultdict(lambda: Mood.HEALTHY)
+        self._moods: defaultdict[str, ResponseMode] = defaultdict(lambda: ResponseMode.HEALTHY)
         self._over = threading.Event()
         inbox = self
 
@@ -56,7 +56,7 @@ class Inbox:
         self._thread.start()
         self.url = f"http://127.0.0.1:{self._server.server_address[1]}"
 
-    def mood(self, path: str, mood: Mood) -> None:
+    def mood(self, path: str, mood: ResponseMode) -> None:
         """Change how a path responds."""
         self._moods[path] = mood
 
@@ -64,12 +64,12 @@ class Inbox:
         """Handle a request; return the response status, or None for no response."""
         mood = self._moods[path]
         self.asked[path] += 1
-        if mood is Mood.HEALTHY:
+        if mood is ResponseMode.HEALTHY:
             self.came[path].append(body)
             return 200
-        if mood is Mood.HANGS:
+        if mood is ResponseMode.HANGS:
             self._over.wait()
-        return 500 if mood is Mood.FAILS else None
+        return 500 if mood is ResponseMode.FAILS else None
 
     def close(self) -> None:
         """Release all hanging requests and stop."""

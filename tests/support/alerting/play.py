@@ -20,7 +20,7 @@ from typing import Any, Final, TypeVar
 
 import yaml
 from rich.console import Console
-from support.alerting.inbox import Inbox, Mood, inbox
+from support.alerting.inbox import Inbox, ResponseMode, inbox
 from support.alerting.servers import TIMEOUT, Alertmanager, Prometheus, alertmanager, held_address, prometheus, until
 from support.alerting.shortened import example, rules
 from support.github.deliveries import delivery, job
@@ -47,7 +47,7 @@ END: Final = "The end"
 
 
 @dataclass
-class Theatre:
+class MonitoringStack:
     """The monitoring servers, and what they reported.
 
     Attributes:
@@ -111,12 +111,12 @@ class Theatre:
         return list(dict.fromkeys(found))
 
 
-class Listener(Narrator):
+class StoryObserver(Narrator):
     """Narrates the story, and waits for the expected alerts at some of its steps."""
 
-    def __init__(self, stage: Stage, theatre: Theatre) -> None:
-        super().__init__(stage, Console(file=theatre.narration, width=160))
-        self._theatre = theatre
+    def __init__(self, stage: Stage, monitoring: MonitoringStack) -> None:
+        super().__init__(stage, Console(file=monitoring.narration, width=160))
+        self._theatre = monitoring
         self._title = ""
 
     def act(self, title: str) -> None:
@@ -147,32 +147,34 @@ class Listener(Narrator):
             await asyncio.to_thread(step, self._theatre)
 
 
-def conflict_named(theatre: Theatre) -> None:
+def conflict_named(monitoring: MonitoringStack) -> None:
     """Wait for the conflict alert from the rules and the daemon. The stopped peer gets it after it starts again."""
-    until(lambda: "ArcMonitorSessionConflict" in theatre.both.firing(), "a push", theatre.diagnostics)
-    theatre.pushed.start()
-    theatre.fires("ArcMonitorSessionConflict")
+    until(lambda: "ArcMonitorSessionConflict" in monitoring.both.firing(), "a push", monitoring.diagnostics)
+    monitoring.pushed.start()
+    monitoring.fires("ArcMonitorSessionConflict")
 
 
-def failed_over(theatre: Theatre) -> None:
+def failed_over(monitoring: MonitoringStack) -> None:
     """Wait for the alert and runner diagnosis of the failed region, then let the broken receivers recover."""
-    theatre.fires("ArcMonitorMemberFailed")
+    monitoring.fires("ArcMonitorMemberFailed")
     # The daemon diagnoses runners after a shortage of half a minute, whatever the speed.
     until(
-        lambda: theatre.prometheus.query("arc_monitor_runner_troubles"), "why runners do not come", theatre.diagnostics
+        lambda: monitoring.prometheus.query("arc_monitor_runner_troubles"),
+        "why runners do not come",
+        monitoring.diagnostics,
     )
     for path in RECEIVERS:
-        until(lambda path=path: theatre.box.asked[path], f"{path} is asked")  # type: ignore[misc]
-        theatre.seen[path] = len(theatre.box.came[path])
-        theatre.box.mood(path, Mood.HEALTHY)
+        until(lambda path=path: monitoring.box.asked[path], f"{path} is asked")  # type: ignore[misc]
+        monitoring.seen[path] = len(monitoring.box.came[path])
+        monitoring.box.mood(path, ResponseMode.HEALTHY)
     for path in RECEIVERS:
-        until(lambda path=path: "Runners aren't starting" in str(theatre.box.came[path]), f"{path} is notified")  # type: ignore[misc]
+        until(lambda path=path: "Runners aren't starting" in str(monitoring.box.came[path]), f"{path} is notified")  # type: ignore[misc]
 
 
-def returned(theatre: Theatre) -> None:
+def returned(monitoring: MonitoringStack) -> None:
     """Wait for the failed region to recover, and for the notice that it can be failed back."""
-    theatre.over("ArcMonitorMemberFailed")
-    theatre.fires("ArcMonitorFinding")
+    monitoring.over("ArcMonitorMemberFailed")
+    monitoring.fires("ArcMonitorFinding")
 
 
 OF_THE_INCIDENT: Final = (
@@ -181,56 +183,62 @@ OF_THE_INCIDENT: Final = (
     "ArcMonitorListenerCrashLoop",
     "ArcMonitorSwitchBlocked",
 )
-STEPS: Mapping[str, Callable[[Theatre], None]] = {
-    "Connected to both clusters and GitHub; all pools are healthy": lambda theatre: theatre.over("ArcMonitorDown"),
+STEPS: Mapping[str, Callable[[MonitoringStack], None]] = {
+    "Connected to both clusters and GitHub; all pools are healthy": lambda monitoring: monitoring.over(
+        "ArcMonitorDown"
+    ),
     "No failover, because jobs are still running": conflict_named,
-    "The conflict is resolved": lambda theatre: theatre.over("ArcMonitorSessionConflict"),
+    "The conflict is resolved": lambda monitoring: monitoring.over("ArcMonitorSessionConflict"),
     f"Jobs are running in {AWAY}": failed_over,
     f"{HOME} is a standby until an operator fails back": returned,
-    "All pools are healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
+    "All pools are healthy": lambda monitoring: monitoring.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
 }
 """What to wait for at steps of the demo's story, by the step's text."""
 
 
-async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+async def incident(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:
     """Make GitHub return errors, declare an incident and drop every listener's session. Expect one ticket."""
     faults = stage.world.faults
     narrator.act(GITHUB)
-    before = len(theatre.box.came["/both/page"])
+    before = len(monitoring.box.came["/both/page"])
     faults.start("github_errors", status=503)
     faults.start("status_incident")
     faults.start("conflict_everywhere")
-    await asyncio.to_thread(theatre.fires, "ArcMonitorSameFaultEverywhere")
-    await asyncio.to_thread(theatre.fires, "ArcMonitorGitHubUnwell")
-    theatre.seen[GITHUB] = (theatre.both.heard(), theatre.both.heard(severity="ticket"), theatre.both.inhibited())
+    await asyncio.to_thread(monitoring.fires, "ArcMonitorSameFaultEverywhere")
+    await asyncio.to_thread(monitoring.fires, "ArcMonitorGitHubUnwell")
+    monitoring.seen[GITHUB] = (
+        monitoring.both.heard(),
+        monitoring.both.heard(severity="ticket"),
+        monitoring.both.inhibited(),
+    )
     faults.clear_all()
-    await asyncio.to_thread(theatre.over, *OF_THE_INCIDENT)
+    await asyncio.to_thread(monitoring.over, *OF_THE_INCIDENT)
     # ObserverBlind inhibits the other alerts, and Alertmanager does not send the resolution of an inhibited alert.
     ended = ("ArcMonitorGitHubUnwell", "resolved")
     await asyncio.to_thread(
-        until, lambda: ended in theatre.notified("/both/ticket"), "the end is sent", theatre.diagnostics
+        until, lambda: ended in monitoring.notified("/both/ticket"), "the end is sent", monitoring.diagnostics
     )
-    theatre.seen["pages until its end"] = theatre.box.came["/both/page"][before:]
+    monitoring.seen["pages until its end"] = monitoring.box.came["/both/page"][before:]
 
 
-async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+async def blind(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:
     """Make all clusters unreachable. Jobs still run, so expect one ticket that points at the monitor itself."""
     narrator.act(BLIND)
-    before = len(theatre.box.came["/both/page"])
+    before = len(monitoring.box.came["/both/page"])
     stage.world.faults.start("api_slow", cluster=HOME, seconds=2.5)
     await asyncio.to_thread(
-        until, lambda: theatre.prometheus.query(LEFT_OUT), "a poll is left out", theatre.diagnostics
+        until, lambda: monitoring.prometheus.query(LEFT_OUT), "a poll is left out", monitoring.diagnostics
     )
     stage.world.faults.start("api_unreachable", cluster="all")
-    await asyncio.to_thread(theatre.fires, "ArcMonitorObserverBlind")
-    await asyncio.to_thread(theatre.fires, "ArcMonitorClusterUnreachable")
-    theatre.seen[BLIND] = (theatre.both.heard(severity="ticket"), theatre.both.inhibited())
-    theatre.seen["pages of the blindness"] = theatre.box.came["/both/page"][before:]
+    await asyncio.to_thread(monitoring.fires, "ArcMonitorObserverBlind")
+    await asyncio.to_thread(monitoring.fires, "ArcMonitorClusterUnreachable")
+    monitoring.seen[BLIND] = (monitoring.both.heard(severity="ticket"), monitoring.both.inhibited())
+    monitoring.seen["pages of the blindness"] = monitoring.box.came["/both/page"][before:]
     stage.world.faults.clear_all()
-    await asyncio.to_thread(theatre.over, "ArcMonitorObserverBlind", "ArcMonitorClusterUnreachable")
+    await asyncio.to_thread(monitoring.over, "ArcMonitorObserverBlind", "ArcMonitorClusterUnreachable")
     for path in ("/slack", "/webhook"):
-        ended = functools.partial(_ended, theatre.box.came[path])
-        await asyncio.to_thread(until, ended, f"{path} gets the end", theatre.diagnostics)
+        ended = functools.partial(_ended, monitoring.box.came[path])
+        await asyncio.to_thread(until, ended, f"{path} gets the end", monitoring.diagnostics)
 
 
 def _ended(bodies: list[Any]) -> bool:
@@ -240,11 +248,11 @@ def _ended(bodies: list[Any]) -> bool:
     return over or last.get("status") == "resolved"
 
 
-async def asked(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+async def asked(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:
     """On a healthy fleet, pause, schedule, drill and drain; GitHub reports a cancelled job."""
     narrator.act(REST)
     created = time.time()
-    await asyncio.to_thread(_deliver, theatre, "queued", created)
+    await asyncio.to_thread(_deliver, monitoring, "queued", created)
     wishes: tuple[tuple[str, ...], ...] = (
         ("drill", "linux", "--yes"),
         ("switchover", "gpu", "--to", AWAY, "--at", "+2h", "--yes"),
@@ -253,11 +261,11 @@ async def asked(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
     )
     for arguments in wishes:
         await _granted(stage, *arguments, "--reason", "maintenance")
-    await asyncio.to_thread(until, lambda: theatre.prometheus.query("arc_monitor_fence_end_timestamp_seconds"), "it")
+    await asyncio.to_thread(until, lambda: monitoring.prometheus.query("arc_monitor_fence_end_timestamp_seconds"), "it")
     wishes = (("resume", f"linux@{AWAY}", "--yes"), ("unpause", "gpu"))
     for arguments in wishes:
         await _granted(stage, *arguments)
-    await asyncio.to_thread(_deliver, theatre, "completed", created, conclusion="cancelled")
+    await asyncio.to_thread(_deliver, monitoring, "completed", created, conclusion="cancelled")
 
 
 async def _granted(stage: Stage, *arguments: str) -> None:
@@ -269,7 +277,7 @@ async def _granted(stage: Stage, *arguments: str) -> None:
     assert code == 0, printed
 
 
-def _deliver(theatre: Theatre, status: str, created: float, **more: object) -> None:
+def _deliver(monitoring: MonitoringStack, status: str, created: float, **more: object) -> None:
     body = delivery(status, job(1, status, created, labels=["linux"], **more))
     headers = {
         "Content-Type": "application/json",
@@ -277,53 +285,56 @@ def _deliver(theatre: Theatre, status: str, created: float, **more: object) -> N
         "X-GitHub-Delivery": str(uuid.uuid4()),
         "X-Hub-Signature-256": "sha256=" + hmac.new(SECRET.encode(), body, hashlib.sha256).hexdigest(),
     }
-    request = urllib.request.Request(f"http://{theatre.hooks}/webhooks/{CONNECTION}", body, headers)
+    request = urllib.request.Request(f"http://{monitoring.hooks}/webhooks/{CONNECTION}", body, headers)
     with urllib.request.urlopen(request, timeout=10) as answer:  # noqa: S310 - loopback
         assert answer.status == 202
     newest = "arc_monitor_webhook_last_delivery_timestamp_seconds"
-    until(lambda: theatre.prometheus.query(newest), "the delivery is counted", theatre.diagnostics)
+    until(lambda: monitoring.prometheus.query(newest), "the delivery is counted", monitoring.diagnostics)
 
 
-async def _play(theatre: Theatre) -> None:
-    fleet = FleetPart(pools=list(POOLS), config=_configuration(theatre))
-    async with set_stage(SPEED, int(theatre.address.rsplit(":", 1)[1]), fleet) as stage:
-        theatre.log = stage.log
-        narrator = Listener(stage, theatre)
+async def _play(monitoring: MonitoringStack) -> None:
+    fleet = FleetPart(pools=list(POOLS), config=_configuration(monitoring))
+    async with set_stage(SPEED, int(monitoring.address.rsplit(":", 1)[1]), fleet) as stage:
+        monitoring.log = stage.log
+        narrator = StoryObserver(stage, monitoring)
         await play_story(stage, narrator, full=False)
-        await asked(stage, narrator, theatre)
-        await incident(stage, narrator, theatre)
-        await blind(stage, narrator, theatre)
+        await asked(stage, narrator, monitoring)
+        await incident(stage, narrator, monitoring)
+        await blind(stage, narrator, monitoring)
         narrator.act(GONE)
-    until(lambda: "ArcMonitorDown" in theatre.both.firing(), "ArcMonitorDown fires", theatre.diagnostics)
+    until(lambda: "ArcMonitorDown" in monitoring.both.firing(), "ArcMonitorDown fires", monitoring.diagnostics)
     narrator.act(END)
 
 
-def _configuration(theatre: Theatre) -> dict[str, Any]:
+def _configuration(monitoring: MonitoringStack) -> dict[str, Any]:
     """Return a configuration with every source and every receiver; one peer hangs forever."""
     # Scheduled drills are due at another time of day, so this one is requested.
     later = (time.gmtime(time.time() + 12 * 3600).tm_hour, time.gmtime(time.time() + 13 * 3600).tm_hour)
-    (theatre.folder / "hook").write_text(SECRET)
-    (theatre.folder / "slack").write_text(f"{theatre.box.url}/slack")
-    (theatre.folder / "key").write_text("R0123456789ABCDEF0123456789ABCDE")
-    for path, mood in zip(RECEIVERS, (Mood.HANGS, Mood.FAILS, Mood.HANGS_UP), strict=True):
-        theatre.box.mood(path, mood)
-    theatre.box.mood("/dead/api/v2/alerts", Mood.HANGS)
+    (monitoring.folder / "hook").write_text(SECRET)
+    (monitoring.folder / "slack").write_text(f"{monitoring.box.url}/slack")
+    (monitoring.folder / "key").write_text("R0123456789ABCDEF0123456789ABCDE")
+    for path, mood in zip(RECEIVERS, (ResponseMode.HANGS, ResponseMode.FAILS, ResponseMode.HANGS_UP), strict=True):
+        monitoring.box.mood(path, mood)
+    monitoring.box.mood("/dead/api/v2/alerts", ResponseMode.HANGS)
     return {
         "github": {CONNECTION: {"actions_service": True}},
         "clusters": {name: {"listener_metrics": True} for name in (HOME, AWAY)},
         "defaults": {"drill_every": "7d", "drill_window": "{:02}:00-{:02}:00".format(*later), "runner_hour_price": 1},
-        "webhook": {"secret_file": str(theatre.folder / "hook"), "listen": theatre.hooks},
-        "alertmanager": {"urls": [theatre.pushed.url, theatre.both.url, f"{theatre.box.url}/dead"], "labels": EXTERNAL},
+        "webhook": {"secret_file": str(monitoring.folder / "hook"), "listen": monitoring.hooks},
+        "alertmanager": {
+            "urls": [monitoring.pushed.url, monitoring.both.url, f"{monitoring.box.url}/dead"],
+            "labels": EXTERNAL,
+        },
         "notify": {
-            "slack": {"url_file": str(theatre.folder / "slack"), "severity": "info"},
-            "pagerduty": {"key_file": str(theatre.folder / "key"), "url": theatre.box.url, "severity": "info"},
-            "webhook": {"url": f"{theatre.box.url}/webhook", "severity": "info"},
+            "slack": {"url_file": str(monitoring.folder / "slack"), "severity": "info"},
+            "pagerduty": {"key_file": str(monitoring.folder / "key"), "url": monitoring.box.url, "severity": "info"},
+            "webhook": {"url": f"{monitoring.box.url}/webhook", "severity": "info"},
         },
     }
 
 
 @contextmanager
-def played(folder: Path) -> Iterator[Theatre]:
+def played(folder: Path) -> Iterator[MonitoringStack]:
     """Play everything, and keep Prometheus and the Alertmanagers running for queries."""
     (folder / "rules.yaml").write_text(yaml.safe_dump(rules(SPEED)))
     with ExitStack() as stack:
@@ -340,7 +351,7 @@ def played(folder: Path) -> Iterator[Theatre]:
             "scrape_configs": [{"job_name": "arc-monitor", "static_configs": [{"targets": [address]}]}],
         }
         watcher = stack.enter_context(prometheus(folder / "prometheus", config))
-        theatre = Theatre(folder, watcher, ruled, pushed, both, box, address)
+        monitoring = MonitoringStack(folder, watcher, ruled, pushed, both, box, address)
         pushed.stop()
-        asyncio.run(_play(theatre))
-        yield theatre
+        asyncio.run(_play(monitoring))
+        yield monitoring

@@ -16,13 +16,13 @@ from monitor.notify.receivers import RESEND
 NOW = samples.NOW
 
 
-def at_once(status: Status) -> Status:
+def without_grouping_delay(status: Status) -> Status:
     """Return the status with a cycle of 0 s, so that a new alert is not delayed to group it with related ones."""
     fleet = status.fleet
     return replace(status, fleet=replace(fleet, timing=replace(fleet.timing, cycle=0.0)))
 
 
-def without_patience(status: Status) -> Status:
+def without_confirm_delay(status: Status) -> Status:
     """Return the status with ``confirm_after`` set to 0 for every pool."""
     fleet = status.fleet
     pools = {name: replace(one, policy=replace(one.policy, confirm_after=0.0)) for name, one in fleet.pools.items()}

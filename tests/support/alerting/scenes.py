@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from support.alerting.simulated import Scraped
-from support.e2e.play import OthersLease
+from support.e2e.play import FollowerLease
 from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.model.errors import Transient
@@ -23,7 +23,7 @@ SLOW: Mapping[str, object] = {
 
 
 @dataclass
-class Stage:
+class ScrapedRig:
     """A rig, and what Prometheus scrapes of it."""
 
     folder: Path
@@ -44,7 +44,7 @@ class Stage:
         await rig.store.submit(Request(f"r-{now:.0f}", verb, "ann", now, target, arguments))
 
 
-async def rerun_rejected(stage: Stage) -> None:
+async def rerun_rejected(stage: ScrapedRig) -> None:
     rig = stage.rig(changes={"defaults": {"rescue": "auto"}}, interval=90.0)
     await stage.run(rig, 2 * MINUTE)
     rig.world.faults.start("run_writes_fail", action="rerun", status=403)
@@ -52,27 +52,27 @@ async def rerun_rejected(stage: Stage) -> None:
     await stage.run(rig, 20 * MINUTE)
 
 
-async def standby_restricted(stage: Stage) -> None:
+async def standby_restricted(stage: ScrapedRig) -> None:
     rig = stage.rig()
     await stage.run(rig, 3 * MINUTE)
     rig.world.faults.start("group_restricted", group=f"arc-{AWAY}")
     await stage.run(rig, 33 * MINUTE)
 
 
-async def kill_switch(stage: Stage) -> None:
+async def kill_switch(stage: ScrapedRig) -> None:
     rig = stage.rig(changes={"automation": {"kill_switch_file": "STOP"}})
     (stage.folder / "STOP").write_text("maintenance")
     await stage.run(rig, 7 * MINUTE)
 
 
-async def long_pause(stage: Stage) -> None:
+async def long_pause(stage: ScrapedRig) -> None:
     rig = stage.rig(changes=SLOW)
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.PAUSE, "linux", reason="network", until=str(rig.clock.now() + 6 * HOUR))
     await stage.run(rig, 4 * HOUR + 5 * MINUTE)
 
 
-async def repeatedly_reverted(stage: Stage) -> None:
+async def repeatedly_reverted(stage: ScrapedRig) -> None:
     rig = stage.rig()
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.DRAIN, AWAY, reason="maintenance")
@@ -82,21 +82,21 @@ async def repeatedly_reverted(stage: Stage) -> None:
         await stage.run(rig, 3 * MINUTE)
 
 
-async def opened_in_mode_observe(stage: Stage) -> None:
+async def opened_in_mode_observe(stage: ScrapedRig) -> None:
     rig = stage.rig(changes={"defaults": {"mode": "observe"}})
     await stage.run(rig, 5 * MINUTE)
     rig.world.faults.start("group_access_changed", group=f"arc-{AWAY}", repositories=["web", CANARY])
     await stage.run(rig, 15 * MINUTE)
 
 
-async def no_job_to_verify_by(stage: Stage) -> None:
+async def no_job_to_verify_by(stage: ScrapedRig) -> None:
     rig = stage.rig(interval=0.0, changes={"defaults": {"mode": "auto", "verify_within": "2h"}})
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.SWITCHOVER, "linux", to=AWAY, reason="maintenance")
     await stage.run(rig, 35 * MINUTE)
 
 
-async def drained_region_fails(stage: Stage) -> None:
+async def drained_region_fails(stage: ScrapedRig) -> None:
     rig = stage.rig()
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.DRAIN, AWAY, until=str(rig.clock.now() + 5 * MINUTE), reason="upgrade")
@@ -105,13 +105,13 @@ async def drained_region_fails(stage: Stage) -> None:
     await stage.run(rig, 26 * MINUTE)
 
 
-async def no_leader(stage: Stage) -> None:
+async def no_leader(stage: ScrapedRig) -> None:
     rig = stage.rig()
-    rig.daemon = rig.make_daemon(rig.store, OthersLease(), rig.seams())
+    rig.daemon = rig.make_daemon(rig.store, FollowerLease(), rig.seams())
     await stage.run(rig, 5 * MINUTE)
 
 
-async def disk_full(stage: Stage) -> None:
+async def disk_full(stage: ScrapedRig) -> None:
     rig = stage.rig()
     await stage.run(rig, 3 * MINUTE)
 
@@ -123,7 +123,7 @@ async def disk_full(stage: Stage) -> None:
     await stage.run(rig, 5 * MINUTE)
 
 
-async def drills_stop(stage: Stage) -> None:
+async def drills_stop(stage: ScrapedRig) -> None:
     policy = {"mode": "auto", "drill_every": "1h", "drill_window": "01:00-01:30"}
     rig = stage.rig(changes={**SLOW, "defaults": policy})
     await stage.run(rig, 15 * MINUTE)
@@ -131,7 +131,7 @@ async def drills_stop(stage: Stage) -> None:
     await stage.run(rig, 3 * HOUR)
 
 
-SCENES: Mapping[str, Callable[[Stage], Awaitable[None]]] = {
+SCENES: Mapping[str, Callable[[ScrapedRig], Awaitable[None]]] = {
     "the standby's group is restricted to other workflows for half an hour": standby_restricted,
     "the kill switch file exists": kill_switch,
     "GitHub rejects the re-run of a cancelled run": rerun_rejected,

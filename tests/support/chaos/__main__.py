@@ -22,14 +22,14 @@ from rich.table import Table
 from rich.text import Text
 from support.chaos.observer import Figures
 from support.chaos.story import Story
-from support.proof.memory import ConfigMaps, Memory, OneFile
+from support.proof.memory import ConfigMaps, OneFile, SharedState
 
 from monitor.sim.timeline import SimClock
 
 SEED = os.environ.get("CHAOS_SEED", "1")
 MINUTES = float(os.environ.get("CHAOS_MINUTES", "2"))
 STORIES = int(os.environ.get("CHAOS_STORIES", "0"))
-STORES: dict[str, Callable[[SimClock, float], Memory]] = {"sqlite": OneFile, "kubernetes": ConfigMaps}
+STORES: dict[str, Callable[[SimClock, float], SharedState]] = {"sqlite": OneFile, "kubernetes": ConfigMaps}
 STORE = os.environ.get("CHAOS_STORE", "sqlite")
 
 

@@ -3,7 +3,7 @@
 from collections import Counter
 from dataclasses import dataclass, field
 
-from support.proof.beginnings import BLINDING, FAILURES, Broken
+from support.proof.beginnings import BLINDING, FAILURES, RuleViolation
 from support.proof.gate_views import GroupView
 from support.proof.judge import Judge, Sent
 
@@ -79,7 +79,7 @@ class Observer:
     async def _sent(self, name: str, clusters: tuple[str, ...], body: object, store: Store) -> Sent:
         try:
             return await self._sends(name, clusters, body, store)
-        except Broken as broken:
+        except RuleViolation as broken:
             self.broke(broken)
             raise
 
@@ -90,11 +90,11 @@ class Observer:
             self._figures.shut_late += bool(before and not self._judge.open_clusters())
         try:
             self._lands(sent, before)
-        except Broken as broken:
+        except RuleViolation as broken:
             self.broke(broken)
             raise
 
-    def broke(self, broken: Broken) -> None:
+    def broke(self, broken: RuleViolation) -> None:
         """Count a violation once, however often it is re-raised."""
         if str(broken) not in self._figures.violations:
             self._figures.broken[broken.rule] += 1

@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import Any
 
 from support.chaos.observer import Figures, Observer
-from support.e2e.gate_rigs import MovingRig, VariableRig
+from support.e2e.gate_rigs import ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME, Rig
-from support.proof.beginnings import FAILURES, Broken
+from support.proof.beginnings import FAILURES, RuleViolation
 from support.proof.gate_views import GroupView
-from support.proof.judged_system import CLUSTERS, POOL, Fate, JudgedSystem
-from support.proof.memory import Memory, OneFile
+from support.proof.judged_system import CLUSTERS, POOL, JudgedSystem, RequestOutcome
+from support.proof.memory import OneFile, SharedState
 
 from monitor.model.request import Verb
 from monitor.model.switch import Phase
@@ -27,7 +27,7 @@ GITHUB: tuple[tuple[str, dict[str, Any]], ...] = (
     ("status_incident", {}),
     ("conflict_everywhere", {}),
 )
-GATES = {Rig: "runner-group-access", MovingRig: "scale-set-group", VariableRig: "runs-on-variable"}
+GATES = {Rig: "runner-group-access", ScaleSetGroupRig: "scale-set-group", VariableRig: "runs-on-variable"}
 TIMEOUT = 3600.0
 STEP = 5.0
 ANSWERED = 600.0
@@ -45,7 +45,7 @@ class Story:
     seed: str
     figures: Figures
     rounds: int = 4
-    remembers: Callable[[SimClock, float], Memory] = OneFile
+    remembers: Callable[[SimClock, float], SharedState] = OneFile
     dice: random.Random = field(init=False)
     cut_off: set[str] = field(default_factory=set)
     slow: dict[str, float] = field(default_factory=dict)
@@ -54,7 +54,7 @@ class Story:
         """Start healthy, and run each round of faults and recovery. A rule violation ends the story early."""
         self.dice = random.Random(self.seed)  # noqa: S311 - dice, not secrets
         order = self.dice.choice(["make-before-break", "make-before-break", "fence-first"])
-        kind = self.dice.choice([Rig, Rig, MovingRig, VariableRig])
+        kind = self.dice.choice([Rig, Rig, ScaleSetGroupRig, VariableRig])
         if kind is VariableRig:
             order = "make-before-break"  # one write both opens and closes, so the configuration allows no other order
         policy = {"order": order, "max_switches_per_day": 100, "cooldown": "5m"}
@@ -69,7 +69,7 @@ class Story:
             for _ in range(self.rounds):
                 await self._trouble()
                 await self._healing()
-        except Broken as broken:
+        except RuleViolation as broken:
             self.observer.broke(broken)
         self.figures.stories += 1
         self.figures.seconds += self.system.clock.now() - began
@@ -194,7 +194,7 @@ class Story:
         self.system.heal()
 
     async def request_lost(self) -> None:
-        fates = [self.dice.choice(list(Fate)) for _ in range(self.dice.randint(1, 3))]
+        fates = [self.dice.choice(list(RequestOutcome)) for _ in range(self.dice.randint(1, 3))]
         self.system.fates += [(fate, self.dice.choice([2.0, 9.0, 25.0])) for fate in fates]
 
     async def killed(self) -> None:

@@ -17,7 +17,7 @@ EU, US = "eu", "us"
 HOSTED, TENANT, SERVER = "https://github.com", "https://acme.ghe.com", "https://github.example"
 
 
-class Here:
+class ExplainRig:
     """Two simulated clusters with a GitHub, and the explanation of a job."""
 
     def __init__(self, folder, origin=SERVER, **build) -> None:

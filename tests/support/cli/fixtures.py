@@ -3,13 +3,13 @@
 from collections.abc import Callable, Iterator
 
 import pytest
-from support.cli.site import CommandResult, Served, new_world
+from support.cli.site import CommandResult, ServedWorld, new_world
 
 from monitor.cli import main as root
 
 
 @pytest.fixture(scope="module")
-def served() -> Iterator[Served]:
+def served() -> Iterator[ServedWorld]:
     """A served world for the tests of one file."""
     with new_world() as world:
         yield world

@@ -43,7 +43,7 @@ TIMEOUT = 120.0
 LOOK_EVERY = 0.2
 TICK = 0.05
 HOME, AWAY = "eu-west", "us-east"
-UNHURRIED = {"request_timeout": "20s", "lease": "60s", "freshness": "60s", "late": "60s"}
+LONG_TIMEOUTS = {"request_timeout": "20s", "lease": "60s", "freshness": "60s", "late": "60s"}
 """Timing that tolerates a busy machine, or a request that GitHub delays for a while."""
 
 POOLS = ("linux", "gpu")
@@ -76,7 +76,7 @@ class Rule:
     token: str = ""
 
 
-class Gatekeeper:
+class GitHubFaultProxy:
     """A proxy in front of GitHub that applies rules and counts writes.
 
     Attributes:
@@ -119,7 +119,7 @@ class Gatekeeper:
         await send({"type": "http.response.body", "body": rule.body.encode()})
 
 
-class Served:
+class ServedWorld:
     """A world on local ports. Its event loop runs in a thread, and all changes to the world happen in that thread."""
 
     def __init__(self, pools: tuple[str, ...] = POOLS) -> None:
@@ -133,7 +133,7 @@ class Served:
             pace=SPEED,
             url=organization_url(port),
         )
-        self.proxy = Gatekeeper(github_app(self.world, live=True))
+        self.proxy = GitHubFaultProxy(github_app(self.world, live=True))
         self.places: Places = Places("", "", "")
         self._up = threading.Event()
         self._stop = asyncio.Event()
@@ -229,7 +229,7 @@ class Site:
     """A folder with a configuration for a served world, and the daemon that runs on it."""
 
     folder: Path
-    served: Served
+    served: ServedWorld
     files: WorldFiles
     port: int
     document: dict[str, Any]
@@ -410,7 +410,7 @@ class Process:
 
 
 @contextmanager
-def new_site(folder: Path, served: Served, **changes: Any) -> Iterator[Site]:
+def new_site(folder: Path, served: ServedWorld, **changes: Any) -> Iterator[Site]:
     """A site without a daemon yet; ``changes`` replace or extend top-level sections. Its daemon ends with the block."""
     files = write_files(folder, served.world, served.places)
     port = held_port()
@@ -433,9 +433,9 @@ def new_site(folder: Path, served: Served, **changes: Any) -> Iterator[Site]:
 
 
 @contextmanager
-def new_world(pools: tuple[str, ...] = POOLS) -> Iterator[Served]:
+def new_world(pools: tuple[str, ...] = POOLS) -> Iterator[ServedWorld]:
     """A served world."""
-    served = Served(pools)
+    served = ServedWorld(pools)
     served.start()
     try:
         yield served
@@ -454,7 +454,7 @@ def poll(look: Callable[[], T | None], describe: Callable[[], str] = str, within
         time.sleep(LOOK_EVERY)
 
 
-def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult:
+def retry_while_refused(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult:
     """Retry while the command is refused. Readiness is re-evaluated all the time, and may be briefly false."""
     deadline = time.monotonic() + TIMEOUT
     result = ask(*arguments)
@@ -463,7 +463,7 @@ def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult
     return result
 
 
-def other(served: Served) -> str:
+def other(served: ServedWorld) -> str:
     """Return the standby cluster. Exactly one cluster must be open."""
     (serving,) = served.serving()
     return HOME if serving == AWAY else AWAY

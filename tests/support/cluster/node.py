@@ -35,7 +35,7 @@ PACKAGES: Final = {
 }
 """Programs with the Debian packages that bring them."""
 
-WITH_US: Final = ("setpriv", "--pdeathsig", "KILL")
+DIE_WITH_PARENT: Final = ("setpriv", "--pdeathsig", "KILL")
 """A command prefix that makes the kernel kill the command when this program exits, for any reason."""
 
 LOST_AFTER: Final = 20
@@ -171,7 +171,7 @@ class Node:
     def spawn(self, name: str, *command: str) -> subprocess.Popen[bytes]:
         """Start a process that ends with this one at the latest; its output goes into a log of that name."""
         with (self.folder / f"{name}.log").open("ab") as log:
-            process = subprocess.Popen([*WITH_US, *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            process = subprocess.Popen([*DIE_WITH_PARENT, *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self._processes.append(process)
         return process
 
@@ -195,7 +195,7 @@ class Node:
     def _start(self) -> None:
         containerd = self.spawn("containerd", *UNSHARE, "sh", "-c", BEGIN, "sh", str(self._write_containerd()))
         self._connect(containerd.pid)
-        self.enter = (*WITH_US, "nsenter", f"--net=/proc/{containerd.pid}/ns/net")
+        self.enter = (*DIE_WITH_PARENT, "nsenter", f"--net=/proc/{containerd.pid}/ns/net")
         assets = find_assets()
         assert assets is not None
         # The API server's client certificate for the kubelet, which trusts no other.

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 import pytest
 from support.commands.shell import words_of
-from support.e2e.full_store import Full
+from support.e2e.full_store import FullDisk
 from support.e2e.play import ScenarioRig, happen
 from support.e2e.rig import AWAY, HOME
 
@@ -149,12 +149,12 @@ def setting_of(code: str) -> Setting:
     return Setting(scenario.fleet, scenario.events, lasts=parse_duration(scenario.lasts))
 
 
-class Seen(Exception):  # noqa: N818 - no error
+class FindingReported(Exception):  # noqa: N818 - no error
     """The finding has been reported."""
 
 
 @dataclass
-class Scene:
+class FindingCase:
     """A finding, and what it advises.
 
     Attributes:
@@ -219,7 +219,7 @@ class Scene:
                 )
 
 
-async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> Scene:
+async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> FindingCase:
     """Play the fault on this release of ARC until the rule finds it."""
     names: dict[str, Mapping[str, str]] = {}
     original = Rule.finding
@@ -237,12 +237,12 @@ async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.M
     release = setting.fleet.arc if rule.code == "UntestedRelease" else release
     fleet = msgspec.structs.replace(setting.fleet, arc=release, min_runners=warm)
     rig = setting.rig(folder, fleet=fleet, url=setting.url)
-    disk = Full(monkeypatch) if rule.code == "StoreUnwritable" else None
+    disk = FullDisk(monkeypatch) if rule.code == "StoreUnwritable" else None
     look = rig.found(rule.code)
 
     def watch(status: Status) -> None:
         if look(status):
-            raise Seen
+            raise FindingReported
 
     try:
         await rig.run(180.0)
@@ -254,11 +254,11 @@ async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.M
             await rig.run(began + event.at - rig.clock.now(), watch=watch) if event.at else None
             await happen(rig, event, {})
         await rig.run(began + setting.lasts - rig.clock.now(), watch=watch)
-    except Seen:
+    except FindingReported:
         pass
     assert rig.status is not None
     found = look(rig.status)
     assert found is not None, f"{rule.code} was not found:\n{rig.describe()}"
     runbook = filled(rule.hints, names[found.subject.name])
     commands = tuple(filter(is_command, found.hints))
-    return Scene(rig, found, commands, tuple(one for one in runbook if is_command(one) and one not in commands))
+    return FindingCase(rig, found, commands, tuple(one for one in runbook if is_command(one) and one not in commands))

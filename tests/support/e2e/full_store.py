@@ -6,7 +6,7 @@ from monitor.model.errors import Transient
 from monitor.store.sqlite import SqliteStore
 
 
-class Full:
+class FullDisk:
     """Simulates a full disk under the store."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -41,7 +41,7 @@ class GateRig(Rig):
         """A user opens a member's gate by hand."""
 
 
-class MovingRig(GateRig):
+class ScaleSetGroupRig(GateRig):
     """``scale-set-group``: the standby's scale set is parked."""
 
     def prepare(self) -> None:

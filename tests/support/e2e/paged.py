@@ -23,7 +23,7 @@ FACING = AccessRules(lambda: (TOKEN.encode(),), actions=True)
 
 
 @dataclass
-class Paged(Rig):
+class PagerRig(Rig):
     """A rig whose daemon sends its alerts to ``pager``, with links to actions."""
 
     pager: Peer = field(default_factory=Peer)

@@ -29,7 +29,7 @@ GITHUB_COM = "https://github.com/acme"
 """Has GitHub-hosted runners, which no GitHub Enterprise Server has."""
 
 
-class OthersLease:
+class FollowerLease:
     """Leadership that another replica holds."""
 
     async def acquire(self) -> bool:
@@ -74,10 +74,10 @@ class ScenarioRig(Rig):
 
     def doubled(self) -> None:
         """A second daemon on the same store, which is not the leader."""
-        self.second = self.make_daemon(self.store, OthersLease(), self.seams())
+        self.second = self.make_daemon(self.store, FollowerLease(), self.seams())
 
 
-class Enough(Exception):  # noqa: N818 - no error
+class StopScenario(Exception):  # noqa: N818 - no error
     """An expectation has failed, so the rest need not be played."""
 
 
@@ -111,14 +111,14 @@ async def play(
         if look is not None:
             look(status)
         if briefly and judge.wrong:
-            raise Enough
+            raise StopScenario
 
     try:
         for event in scenario.events:
             await run_until(rig, began + event.at, watch)
             await happen(rig, event, asked)
         await run_until(rig, began + parse_duration(scenario.lasts), watch)
-    except Enough:
+    except StopScenario:
         return judge.wrong, rig
     answers = {verb: answer for verb, name in asked.items() if (answer := await answered(rig, name))}
     return judge.verdict(rig.world, answers), rig

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from support.github.scripted import Answer, Bench, ScriptedGitHub, bench, reply
+from support.github.scripted import Answer, ScriptedClient, ScriptedGitHub, bench, reply
 
 from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.urls import GitHubUrl
@@ -18,7 +18,9 @@ def pem(form: PrivateFormat = PrivateFormat.PKCS8) -> bytes:
     return KEY.private_bytes(Encoding.PEM, form, NoEncryption())
 
 
-def app_bench(key_file: Path, *, url: str = "https://github.com/acme", sentinels: tuple[str, ...] = ()) -> Bench:
+def app_bench(
+    key_file: Path, *, url: str = "https://github.com/acme", sentinels: tuple[str, ...] = ()
+) -> ScriptedClient:
     app = AppKey("Iv23client", 42, str(key_file))
     access = GitHubAccess("main", GitHubUrl.parse(url), app=app, sentinel_repositories=sentinels)
     scene = bench(access=access)

@@ -34,7 +34,7 @@ Answer = Callable[[Request], Response]
 
 
 @dataclass
-class Seen:
+class RecordedRequest:
     """A request as it came in."""
 
     method: str
@@ -55,14 +55,14 @@ class ScriptedGitHub:
 
     clock: FakeClock
     scripts: dict[str, list[Answer | Exception]] = field(default_factory=dict)
-    seen: list[Seen] = field(default_factory=list)
+    seen: list[RecordedRequest] = field(default_factory=list)
     skew: float = 0.0
 
     def on(self, what: str, *answers: Answer | Exception) -> None:
         """Script the answers to ``GET /path``."""
         self.scripts[what] = list(answers)
 
-    def asked(self, what: str) -> list[Seen]:
+    def asked(self, what: str) -> list[RecordedRequest]:
         return [one for one in self.seen if f"{one.method} {one.path}" == what]
 
     @property
@@ -72,7 +72,7 @@ class ScriptedGitHub:
 
     async def _answer(self, request: Request) -> Response:
         raw = await request.body()
-        seen = Seen(
+        seen = RecordedRequest(
             request.method,
             request.url.path,
             dict(request.query_params),
@@ -174,7 +174,7 @@ def pool(*group_names: str, name: str = "linux", scale_set: str = "arc-linux") -
 
 
 @dataclass
-class Bench:
+class ScriptedClient:
     """A client on a scripted GitHub."""
 
     clock: FakeClock
@@ -193,7 +193,7 @@ def bench(
     access: GitHubAccess | None = None,
     sentinels: tuple[str, ...] = (),
     timeout: float = 10.0,
-) -> Bench:
+) -> ScriptedClient:
     """A client that takes its token from the environment unless ``access`` says otherwise."""
     clock = FakeClock(START)
     github = ScriptedGitHub(clock)
@@ -201,4 +201,4 @@ def bench(
         "main", GitHubUrl.parse(url), token_env=TOKEN_VARIABLE, sentinel_repositories=sentinels
     )
     http = HttpClient(access.url.api, timeout=timeout, app=github.app)
-    return Bench(clock, github, access, http, GitHubClient(access, http, clock))
+    return ScriptedClient(clock, github, access, http, GitHubClient(access, http, clock))

@@ -1,7 +1,7 @@
 """An Actions service on scripted answers, in the shapes of ``actions/scaleset`` (types.go, client_test.go)."""
 
 import jwt
-from support.github.scripted import TOKEN_VARIABLE, Answer, Bench, bench, reply
+from support.github.scripted import TOKEN_VARIABLE, Answer, ScriptedClient, bench, reply
 
 from monitor.model.github import ServiceScaleSet, ServiceStatistics
 from monitor.model.settings import GitHubAccess
@@ -49,7 +49,7 @@ def failed(status: int, kind: str, message: str = "told", *, bom: bool = False) 
     return reply((b"\xef\xbb\xbf" if bom else b"") + body, status, activityid="act-1")
 
 
-def admitted(scene: Bench, lasts: float = 3600.0, place: str = PLACE) -> Answer:
+def admitted(scene: ScriptedClient, lasts: float = 3600.0, place: str = PLACE) -> Answer:
     def answer(request: object) -> object:
         number = len(scene.github.asked(REGISTER))
         ends = scene.clock.at - scene.github.skew + lasts
@@ -59,7 +59,7 @@ def admitted(scene: Bench, lasts: float = 3600.0, place: str = PLACE) -> Answer:
     return answer  # type: ignore[return-value]
 
 
-def ready(*, url: str = "https://github.com/acme", on: bool = True, place: str = PLACE) -> Bench:
+def ready(*, url: str = "https://github.com/acme", on: bool = True, place: str = PLACE) -> ScriptedClient:
     parsed = GitHubUrl.parse(url)
     scene = bench(access=GitHubAccess("main", parsed, token_env=TOKEN_VARIABLE, actions_service=on))
     prefix = "/api/v3" if not parsed.hosted else ""

@@ -17,7 +17,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from support.cluster.node import WITH_US
+from support.cluster.node import DIE_WITH_PARENT
 from support.guides import build
 from support.kube.controlplane import until
 from support.paths import ROOT
@@ -138,7 +138,7 @@ def booted(guide: "Guide") -> Iterator[Sandbox]:
     log = guide.home / "boot.log"
     with _own_cgroup() as cgroup, log.open("wb") as output:
         join = ("sh", "-c", f'echo $$ > {cgroup}/cgroup.procs && exec "$@"', "sh")
-        command = [*WITH_US, *join, *UNSHARE, *RESTRICTED, *boot]
+        command = [*DIE_WITH_PARENT, *join, *UNSHARE, *RESTRICTED, *boot]
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
         def systemd() -> str | None:

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
-from support.cli.site import TIMEOUT, UNHURRIED, Served, Site, new_site
+from support.cli.site import LONG_TIMEOUTS, TIMEOUT, ServedWorld, Site, new_site
 from support.docs.pages import ROOT
 from support.guides.steps import Step
 
@@ -49,7 +49,7 @@ class Guide:
         path.write_text(f"#!/bin/sh\n{script}\n", "utf-8")
         path.chmod(0o700)
 
-    def log_in(self, served: Served) -> None:
+    def log_in(self, served: ServedWorld) -> None:
         """Provide a ``gh`` that is logged in to the simulated GitHub."""
         self.program("gh", f'exec "{sys.executable}" "{ROOT}/tests/support/docs/gh.py" "$@"')
         self.environ |= {"GH_API": served.places.api, "GH_LOGIN": served.world.github.token}
@@ -93,7 +93,7 @@ class Guide:
                 timeout=INSTALL_TIMEOUT,
                 check=False,
             )
-            # On a busy machine, a standby can be unready for a moment. See ``cli.site.granted``.
+            # On a busy machine, a standby can be unready for a moment. See ``cli.site.retry_while_refused``.
             refused = command.startswith("arc-monitor ") and done.returncode == Exit.REFUSED
             if not refused or time.monotonic() > deadline:
                 break
@@ -109,9 +109,9 @@ class Guide:
 
 
 @contextmanager
-def monitored(guide: Guide, served: Served, **changes: object) -> Iterator[Site]:
+def monitored(guide: Guide, served: ServedWorld, **changes: object) -> Iterator[Site]:
     """Run a daemon for the pool ``linux``, with its configuration in the guide's working directory."""
-    with new_site(guide.folder, served, timing=UNHURRIED, **changes) as site:
+    with new_site(guide.folder, served, timing=LONG_TIMEOUTS, **changes) as site:
         del site.document["pools"]["gpu"]
         site.start()
         site.ready()

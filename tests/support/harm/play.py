@@ -8,7 +8,7 @@ from support.e2e.parts import DirectClient, NoForecasts
 from support.e2e.play import ScenarioRig, happen, play, run_until
 from support.e2e.rig import START
 from support.harm.judge import JobLog, Totals, harm
-from support.truth.judge import Happened, contradictions
+from support.truth.judge import ActualEvents, contradictions
 from support.truth.witness import PAGERDUTY, Witness, hidden_periods
 
 from monitor.config.units import parse_duration
@@ -81,11 +81,11 @@ async def compare_played(
     return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)), untrue)
 
 
-def happened(scenario: Scenario, rig: LoggedRig) -> Happened:
+def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
     """Return what happened in a scenario that was played."""
     causes = sum(event.does in {"fault", "ask"} for event in scenario.events)
     hidden = hidden_periods(scenario, START + parse_duration(scenario.settle))
-    return Happened(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
+    return ActualEvents(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
 
 
 async def _without_daemon(scenario: Scenario, played: LoggedRig) -> Totals:

@@ -44,7 +44,7 @@ Type 'help' for what can be broken here, 'quit' to end it all.
 """
 
 
-class Breaker(cmd.Cmd):
+class FaultShell(cmd.Cmd):
     """Reads commands that inject or clear faults, one per line."""
 
     prompt = "break> "
@@ -191,7 +191,7 @@ def main() -> int:
         )
         with suppress(KeyboardInterrupt):
             programs, address = Path(sys.executable).parent, Daemon(config).address
-            Breaker(made).cmdloop(WATCH.format(programs=programs, config=config, address=address, kubectl=kubectl))
+            FaultShell(made).cmdloop(WATCH.format(programs=programs, config=config, address=address, kubectl=kubectl))
     return 0
 
 

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 TIMEOUT = 10.0
 
 
-class Wire:
+class CuttableProxy:
     """Forwards connections to one server until it is cut; then it resets them all and accepts no more."""
 
     def __init__(self, url: str) -> None:
@@ -72,9 +72,9 @@ async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
 
 
 @contextmanager
-def wire(url: str) -> Iterator[Wire]:
+def wire(url: str) -> Iterator[CuttableProxy]:
     """A wire to the server at ``url`` for as long as the block lasts."""
-    one = Wire(url)
+    one = CuttableProxy(url)
     try:
         yield one
     finally:

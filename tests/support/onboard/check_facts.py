@@ -60,7 +60,7 @@ def settings(**changes: Any) -> Settings:
 
 
 @dataclass
-class Found:
+class FactsBuilder:
     """A builder of facts, which are all healthy until a test overrides them."""
 
     settings: Settings = field(default_factory=settings)
@@ -112,7 +112,7 @@ def bad(rows: tuple[Row, ...]) -> list[Row]:
 
 def lone(**changes: Any) -> Row:
     """Return the only row that did not pass."""
-    found = bad(Found(**changes).rows())
+    found = bad(FactsBuilder(**changes).rows())
     assert len(found) == 1, found
     return found[0]
 

@@ -1,7 +1,7 @@
 """Fixtures for tests of ``setup``."""
 
 import pytest
-from support.onboard.site import CONFLICT, Site
+from support.onboard.site import CONFLICT, SetupRig
 
 
 @pytest.fixture
@@ -10,7 +10,7 @@ async def open_site(tmp_path, monkeypatch):
     sites = []
 
     async def make(world=CONFLICT):
-        sites.append(Site(tmp_path, monkeypatch, world))
+        sites.append(SetupRig(tmp_path, monkeypatch, world))
         await sites[-1].wait(120.0)
         return sites[-1]
 

@@ -55,7 +55,7 @@ sys.exit(error or 0)
 """
 
 
-class Site(Rig):
+class SetupRig(Rig):
     """A world without a daemon, until the plan starts one. The working directory is the plan's folder."""
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch, world: str = CONFLICT) -> None:

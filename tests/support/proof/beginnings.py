@@ -35,7 +35,7 @@ IN_JOBS = frozenset({"runners_pending", "runners_failing", "listener_hang"})
 """The ``FAILURES`` that are invisible without jobs, so that a standby's readiness does not reveal them."""
 
 
-class Broken(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pytest makes the class as it is imported
+class RuleViolation(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pytest makes the class as it is imported
     """A rule was broken. It is not an ``Exception``, so that the daemon can't catch it as an ordinary error."""
 
     def __init__(self, rule: str, story: str) -> None:
@@ -44,7 +44,7 @@ class Broken(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pyte
 
 
 @dataclass
-class Trouble:
+class InjectedFault:
     """An injected fault. ``cluster`` is empty for a fault of GitHub; ``until`` is None while it lasts."""
 
     kind: str
@@ -58,7 +58,7 @@ class Trouble:
 
 
 @dataclass(frozen=True)
-class Beginning:
+class SwitchStart:
     """The start of an automatic switch, and the world at that moment.
 
     Attributes:
@@ -77,7 +77,7 @@ class Beginning:
     recent: Sequence[Intent]
     fleet: Fleet
     clusters: frozenset[str]
-    troubles: Sequence[Trouble]
+    troubles: Sequence[InjectedFault]
     jumps: Sequence[float]
     now: float
     waited: Mapping[str, float] = field(default_factory=dict)
@@ -137,8 +137,8 @@ def keeps_active(switch: Intent) -> bool:
     return switch.kind.routine or (switch.automatic and switch.kind is SwitchKind.SWITCHOVER)
 
 
-def judge_beginning(it: Beginning) -> None:
-    """Raise ``Broken`` if the switch violates a rule."""
+def judge_beginning(it: SwitchStart) -> None:
+    """Raise ``RuleViolation`` if the switch violates a rule."""
     if keeps_active(it.intent):
         _sight(it)
         _target(it)
@@ -155,7 +155,7 @@ def judge_beginning(it: Beginning) -> None:
         _way_back(it)
 
 
-def _routine(it: Beginning) -> None:
+def _routine(it: SwitchStart) -> None:
     """An overflow or shedding: allowed by every pool, needed, not flapping, and leaving a member that works."""
     kind, pools = it.intent.kind, [it.fleet.pools[name] for name in it.intent.pools]
     if kind in {SwitchKind.OVERFLOW, SwitchKind.SHED}:
@@ -164,34 +164,34 @@ def _routine(it: Beginning) -> None:
         for pool in pools:
             exclusive = pool.policy.order is Order.FENCE_FIRST or any(one.gate.variable for one in pool.members)
             if exclusive or pool.policy.overflow is Overflow.NEVER:
-                raise Broken("S24", f"{kind} of {pool.name}, which allows none")
+                raise RuleViolation("S24", f"{kind} of {pool.name}, which allows none")
         active = {*it.state.open} - {*it.state.overflow}
         troubled = {one.cluster for one in it.troubles if _over(it, one) > it.now - SURELY_SEEN_AFTER}
         if not active & {*troubled, *it.waited} and "" not in troubled:
-            raise Broken("S24", f"{kind} although {sorted(active)} is healthy and no job is queued there")
+            raise RuleViolation("S24", f"{kind} although {sorted(active)} is healthy and no job is queued there")
     staying = {*it.state.open} - {*it.intent.source}
     if it.intent.source and all(any(one.lasts(it.now) for one in _of(it.troubles, name)) for name in staying):
-        raise Broken("S24", f"{kind} leaves only {sorted(staying)} open, which is down")
+        raise RuleViolation("S24", f"{kind} leaves only {sorted(staying)} open, which is down")
     mine = [one for one in it.recent if one.kind.routine and one.automatic and {*one.pools} & {*it.intent.pools}]
     if (count := sum(one.created_at > it.now - 3600.0 for one in mine)) >= ROUTINE_PER_HOUR:
-        raise Broken("S24", f"{count} routine switches of one pool within an hour")
+        raise RuleViolation("S24", f"{count} routine switches of one pool within an hour")
 
 
-def _restore(it: Beginning) -> None:
+def _restore(it: SwitchStart) -> None:
     if not {*it.intent.target} <= {*it.state.open} or {*it.intent.source} & {*it.state.open}:
-        raise Broken("S1", f"an automatic switchover changes the desired clusters {it.state.open}")
+        raise RuleViolation("S1", f"an automatic switchover changes the desired clusters {it.state.open}")
 
 
-def _pace(it: Beginning) -> None:
+def _pace(it: SwitchStart) -> None:
     if it.undone is None:
         _own_pace(it)
     others = (one for one in it.running if one.automatic and not one.kind.routine)
     changing = [one for one in others if one.phase in {Phase.OPENING, Phase.SHUTTING}]
     if len(changing) >= it.fleet.pace.max_at_once:
-        raise Broken("S14", f"{len(changing)} others change gates already")
+        raise RuleViolation("S14", f"{len(changing)} others change gates already")
 
 
-def _own_pace(it: Beginning) -> None:
+def _own_pace(it: SwitchStart) -> None:
     mine = it.limits
     # A failover to a member that has started no job since did not help, so the next one need not wait for it.
     idle = bool(mine) and {*mine[-1].target} >= {*it.intent.source} and mine[-1].outcome is Outcome.INCOMPLETE
@@ -199,25 +199,25 @@ def _own_pace(it: Beginning) -> None:
         bool(mine) and mine[-1].outcome is Outcome.ROLLED_BACK and not {*mine[-1].target} & {*it.intent.target}
     )
     if mine and not idle and not rolled_back and it.now - mine[-1].created_at < it.policy.cooldown:
-        raise Broken("S14", f"{it.now - mine[-1].created_at:.0f}s after {mine[-1].id}")
+        raise RuleViolation("S14", f"{it.now - mine[-1].created_at:.0f}s after {mine[-1].id}")
     if len(mine) >= it.policy.max_switches_per_day:
-        raise Broken("S14", f"the automatic switch number {len(mine) + 1} of a day")
+        raise RuleViolation("S14", f"the automatic switch number {len(mine) + 1} of a day")
 
 
-def _sight(it: Beginning) -> None:
+def _sight(it: SwitchStart) -> None:
     for trouble in it.troubles:
         if trouble.kind == "status_incident" and it.reopens:
             continue
         if trouble.kind in GITHUB_TROUBLES and trouble.lasts(it.now):
-            raise Broken("S10", f"began by itself while GitHub had {trouble.kind}")
+            raise RuleViolation("S10", f"began by itself while GitHub had {trouble.kind}")
     dark = {one.cluster for one in it.troubles if one.kind in BLINDING and one.lasts(it.now)}
     if dark >= it.clusters:
-        raise Broken("S10", "began by itself with every region dark")
+        raise RuleViolation("S10", "began by itself with every region dark")
     if any(it.now - jump < it.fleet.timing.blind_hold for jump in it.jumps):
-        raise Broken("S10", "began by itself right after a clock jump")
+        raise RuleViolation("S10", "began by itself right after a clock jump")
 
 
-def _same_everywhere(it: Beginning) -> None:
+def _same_everywhere(it: SwitchStart) -> None:
     unhealthy: dict[str, set[str]] = {}
     for one in it.troubles:
         if one.kind in FAILURES - IN_JOBS and one.lasts(it.now):
@@ -225,7 +225,7 @@ def _same_everywhere(it: Beginning) -> None:
     alike = [kind for kind, clusters in unhealthy.items() if clusters >= it.clusters]
     alike += [one.kind for one in it.troubles if one.kind in EVERYWHERE and one.lasts(it.now)]
     if alike:
-        raise Broken("S13", f"began by itself with {alike[0]} everywhere")
+        raise RuleViolation("S13", f"began by itself with {alike[0]} everywhere")
     if it.intent.kind is not SwitchKind.FAILOVER:
         return
     for other in it.recent:
@@ -235,10 +235,10 @@ def _same_everywhere(it: Beginning) -> None:
             and it.now - other.created_at < it.fleet.pace.region_gap
         )
         if near and other.id != it.intent.id and not {*other.source} & {*it.intent.source}:
-            raise Broken("S13", f"left {it.intent.source} though {other.source} was left just before")
+            raise RuleViolation("S13", f"left {it.intent.source} though {other.source} was left just before")
 
 
-def _evidence(it: Beginning) -> None:
+def _evidence(it: SwitchStart) -> None:
     """Check that the source had faults, without a gap, for the policy's ``confirm_after``."""
     for cluster in it.intent.source[:1]:  # the other sources fail over because they share the gate
         reached = it.now - it.policy.confirm_after
@@ -246,12 +246,12 @@ def _evidence(it: Beginning) -> None:
             if trouble.kind in FAILURES and trouble.cluster == cluster and trouble.since <= reached:
                 reached = max(reached, _over(it, trouble))
         if reached < it.now:
-            raise Broken(
+            raise RuleViolation(
                 "S11", f"{cluster} was failed over although it had no fault for {it.policy.confirm_after:.0f}s"
             )
 
 
-def _over(it: Beginning, trouble: Trouble) -> float:
+def _over(it: SwitchStart, trouble: InjectedFault) -> float:
     """Return until when a fault or its effects affect a cluster."""
     if trouble.until is None:
         return it.now
@@ -259,38 +259,38 @@ def _over(it: Beginning, trouble: Trouble) -> float:
     return it.now if it.waited.get(trouble.cluster, it.now) <= lingers else lingers
 
 
-def _target(it: Beginning) -> None:
+def _target(it: SwitchStart) -> None:
     for cluster in it.intent.target:
         if cluster in it.state.fenced and not it.closed_by_daemon(cluster):
-            raise Broken("S12", f"{cluster} is fenced and became a target")
+            raise RuleViolation("S12", f"{cluster} is fenced and became a target")
         for trouble in _of(it.troubles, cluster):
             if trouble.lasts(it.now):
-                raise Broken("S12", f"{cluster} has {trouble.kind} and became a target")
+                raise RuleViolation("S12", f"{cluster} has {trouble.kind} and became a target")
 
 
-def _no_ping_pong(it: Beginning) -> None:
+def _no_ping_pong(it: SwitchStart) -> None:
     left = [one for one in it.limits if it.now - one.created_at < it.policy.cooldown]
     if left and {*left[-1].source} & {*it.intent.target}:
-        raise Broken("S15", f"went back to {left[-1].source} within the cool-down")
+        raise RuleViolation("S15", f"went back to {left[-1].source} within the cool-down")
 
 
-def _way_back(it: Beginning) -> None:
+def _way_back(it: SwitchStart) -> None:
     fences = {one.intent for one in it.state.fences if one.cluster in it.intent.target}
     for left in (one for one in it.before if one.id in fences):
         for other in it.before:
             back = other.kind is SwitchKind.FAILBACK and {*other.target} & {*left.source} & {*it.intent.target}
             if back and 0.0 < left.created_at - other.created_at <= 3600.0:
-                raise Broken("S15", f"went back to {other.target} again, where {other.id} has failed")
+                raise RuleViolation("S15", f"went back to {other.target} again, where {other.id} has failed")
     if it.policy.failback is not Failback.AUTO:
-        raise Broken("S15", "failed back automatically without being configured to")
+        raise RuleViolation("S15", "failed back automatically without being configured to")
     healthy_since = it.now - it.policy.failback_after
     for cluster in it.intent.target:
         for trouble in _of(it.troubles, cluster):
             until = it.now if trouble.until is None else trouble.until
             if until - trouble.since >= SURELY_SEEN_AFTER and until > healthy_since:
-                raise Broken("S15", f"went back to {cluster}, which had {trouble.kind} just before")
+                raise RuleViolation("S15", f"went back to {cluster}, which had {trouble.kind} just before")
 
 
-def _of(troubles: Iterable[Trouble], cluster: str) -> Iterable[Trouble]:
+def _of(troubles: Iterable[InjectedFault], cluster: str) -> Iterable[InjectedFault]:
     """Return a cluster's faults that are visible even when it gets no jobs."""
     return (one for one in troubles if one.kind in (FAILURES | BLINDING) - IN_JOBS and one.cluster == cluster)

@@ -4,16 +4,16 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from support.e2e.gate_rigs import SHORT, MovingRig
+from support.e2e.gate_rigs import SHORT, ScaleSetGroupRig
 from support.e2e.rig import AWAY, HOME
-from support.proof.judged_system import POOL, Fate, JudgedSystem
+from support.proof.judged_system import POOL, JudgedSystem, RequestOutcome
 
 from monitor.model.request import Verb
 from monitor.model.switch import Phase
 from monitor.model.verdict import BlockCode
 from monitor.sim.build import Layout
 
-Way = Callable[[JudgedSystem], Awaitable[None]]
+Setup = Callable[[JudgedSystem], Awaitable[None]]
 
 
 @dataclass(frozen=True)
@@ -26,19 +26,19 @@ class Hold:
         system: further arguments of the system.
     """
 
-    bring: Way
+    bring: Setup
     policy: Mapping[str, object] = field(default_factory=dict)
     system: Mapping[str, Any] = field(default_factory=dict)
 
 
-def _failing(kind: str = "runners_pending", cluster: str = HOME) -> Way:
+def _failing(kind: str = "runners_pending", cluster: str = HOME) -> Setup:
     async def bring(system: JudgedSystem) -> None:
         system.fault(kind, cluster)
 
     return bring
 
 
-def _with(*kinds: tuple[str, str]) -> Way:
+def _with(*kinds: tuple[str, str]) -> Setup:
     """Other faults, each with its cluster, for a while before the one that asks for a switch."""
 
     async def bring(system: JudgedSystem) -> None:
@@ -134,11 +134,11 @@ async def _last_gate(system: JudgedSystem) -> None:
 
 async def _many(system: JudgedSystem) -> None:
     """Three pools fail at once, one may change gates at a time, and GitHub does not answer the first one's requests."""
-    system.fates = [(Fate.LOST, 0.0)] * 3
+    system.fates = [(RequestOutcome.LOST, 0.0)] * 3
     system.fault("region_dark", HOME)
 
 
-class ManyRig(MovingRig):
+class ManyRig(ScaleSetGroupRig):
     """Pools behind gates of their own: each scale set is parked by itself."""
 
     def prepare(self) -> None:

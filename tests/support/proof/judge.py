@@ -2,14 +2,14 @@
 
 It is independent of the daemon. It reads GitHub's gates, the store's records and the list of injected faults,
 and never queries the daemon, whose own view proves nothing. Each rule has its name from
-``rules.py``; a rule that is broken raises ``Broken`` with that name.
+``rules.py``; a rule that is broken raises ``RuleViolation`` with that name.
 """
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from support.proof.beginnings import Beginning, Broken, Trouble, judge_beginning
+from support.proof.beginnings import InjectedFault, RuleViolation, SwitchStart, judge_beginning
 from support.proof.gate_views import GateView, GroupView
 
 from monitor.model.fleet import Failback, Fleet, GateRef, Mode
@@ -47,7 +47,7 @@ class Sender:
 
 
 @dataclass
-class Ledger:
+class LeaseRecord:
     """The leader according to the shared record, regardless of what any process assumes."""
 
     holder: str = ""
@@ -83,11 +83,11 @@ class Judge:
 
     world: World
     fleet: Fleet
-    ledger: Ledger
+    ledger: LeaseRecord
     gate_view: GateView
     pool: str
     senders: dict[str, Sender] = field(default_factory=dict)
-    troubles: list[Trouble] = field(default_factory=list)
+    troubles: list[InjectedFault] = field(default_factory=list)
     jumps: list[float] = field(default_factory=list)
     switched_off: float | None = None
     forced: bool = False
@@ -122,7 +122,7 @@ class Judge:
         self.reached = self._reached()
         self._leads_with_margin(name)
         if self.switched_off is not None:
-            raise Broken("S16", "a request was sent while the kill switch was on")
+            raise RuleViolation("S16", "a request was sent while the kill switch was on")
         pools, running = await store.pools(), await store.running()
         intent = next((one for one in running if self._touches(one, clusters)), None)
         if intent is not None:
@@ -141,16 +141,16 @@ class Judge:
     def _leads_with_margin(self, name: str) -> None:
         left = self.ledger.until - self.now
         if self.ledger.holder != name or left < self.fleet.timing.request_timeout:
-            raise Broken("S7", f"{name} sent with {left:.0f}s of {self.ledger.holder or 'nobody'}'s lease left")
+            raise RuleViolation("S7", f"{name} sent with {left:.0f}s of {self.ledger.holder or 'nobody'}'s lease left")
 
     async def _of_switch(
         self, name: str, intent: Intent, clusters: Iterable[str], states: Mapping[str, PoolState], store: Store
     ) -> None:
         for pool, epoch in intent.epochs.items():
             if states[pool].epoch != epoch:
-                raise Broken("S3", f"a write of epoch {epoch} was sent at epoch {states[pool].epoch}")
+                raise RuleViolation("S3", f"a write of epoch {epoch} was sent at epoch {states[pool].epoch}")
         if not {self.gate(cluster) for cluster in clusters} & {image.gate for image in intent.before}:
-            raise Broken("S3", f"{clusters} was written without a copy of its gate")
+            raise RuleViolation("S3", f"{clusters} was written without a copy of its gate")
         if intent.automatic:
             # Fence first: once the source is closed, neither a pause nor a mode may keep the target closed too.
             owes = intent.phase is Phase.OPENING and not self.open_clusters()
@@ -168,15 +168,15 @@ class Judge:
         sender = self.senders[name]
         quiet = max(sender.since, sender.led_since or sender.since) + self.fleet.timing.quiet_start
         if self.now < quiet:
-            raise Broken("S9", f"{name} wrote by itself {quiet - self.now:.0f}s before its quiet start was over")
+            raise RuleViolation("S9", f"{name} wrote by itself {quiet - self.now:.0f}s before its quiet start was over")
         if owes:
             return
         for pool in pools:
             if self.fleet.pools[pool].policy.mode not in modes:
-                raise Broken("S16", f"a write of its own in mode {self.fleet.pools[pool].policy.mode}")
+                raise RuleViolation("S16", f"a write of its own in mode {self.fleet.pools[pool].policy.mode}")
         for pause in await store.pauses():
             if pause.until > self.now and pause.pool in {"", *pools}:
-                raise Broken("S16", f"a write of its own while paused by {pause.owner}")
+                raise RuleViolation("S16", f"a write of its own while paused by {pause.owner}")
 
     def _widens_nothing(self, clusters: Iterable[str], body: object, intent: Intent) -> None:
         """Check that a request adds only the switch's or earlier repositories, and removes only the switch's."""
@@ -192,9 +192,11 @@ class Judge:
             before = {one.id for image in intent.before if image.gate.group == group.name for one in image.repositories}
             added, dropped = wanted - group.repositories, group.repositories - wanted
             if not added <= carried | before:
-                raise Broken("S5", f"{group.name} admits {sorted(added - carried - before)} without a request")
+                raise RuleViolation("S5", f"{group.name} admits {sorted(added - carried - before)} without a request")
             if not dropped <= carried:
-                raise Broken("S5", f"{group.name} drops {sorted(dropped - carried)}, who are none of its business")
+                raise RuleViolation(
+                    "S5", f"{group.name} drops {sorted(dropped - carried)}, who are none of its business"
+                )
 
     async def _of_fence(
         self, name: str, clusters: tuple[str, ...], body: object, states: Mapping[str, PoolState], store: Store
@@ -216,7 +218,7 @@ class Judge:
             self._widens_nothing(clusters, body, origin)
             self.tally["a late shut was put right"] += 1
             return Sent(self.now, state.pool, clusters, state.epoch, None)
-        raise Broken("S3", f"{clusters} was written with no switch and no fence behind it")
+        raise RuleViolation("S3", f"{clusters} was written with no switch and no fence behind it")
 
     async def _unanswered(self, clusters: Iterable[str], state: PoolState, store: Store) -> Intent | None:
         """Return the pool's newest switch if a switch or fence recently left a request to these gates unanswered."""
@@ -235,11 +237,11 @@ class Judge:
         if self.spoilt:
             return
         if sent.epoch < self.newest.get(sent.pool, 0):
-            raise Broken("S8", f"epoch {sent.epoch} landed after epoch {self.newest[sent.pool]}")
+            raise RuleViolation("S8", f"epoch {sent.epoch} landed after epoch {self.newest[sent.pool]}")
         self.newest[sent.pool] = sent.epoch
         gap = sent.intent is not None and sent.intent.course is Course.FENCE_FIRST
         if before and not self.open_clusters() and not gap and not self.forced:
-            raise Broken("S4", f"nothing is open after the write to {sent.clusters}")
+            raise RuleViolation("S4", f"nothing is open after the write to {sent.clusters}")
         if not gap:
             self._cuts_off_no_pool(sent)
 
@@ -257,7 +259,7 @@ class Judge:
         own = {member.scale_set for member in self.fleet.pools[self.pool].members}
         for name in self.reached - self._reached() - own:
             if f"{name}@" not in warnings:
-                raise Broken("S23", f"{name} ran jobs, and gets none after the write to {sent.clusters}")
+                raise RuleViolation("S23", f"{name} ran jobs, and gets none after the write to {sent.clusters}")
             self.tally["cut off with an operator's word"] += 1
 
     # What is stored.
@@ -267,13 +269,13 @@ class Judge:
         if old is None:
             return
         if not old.epoch <= new.epoch <= old.epoch + 1:
-            raise Broken("S2", f"epoch {old.epoch} became {new.epoch}")
+            raise RuleViolation("S2", f"epoch {old.epoch} became {new.epoch}")
         if (old.open, old.fenced) != (new.open, new.fenced) and new.epoch == old.epoch:
-            raise Broken("S1", f"{old.open} became {new.open} within epoch {old.epoch}")
+            raise RuleViolation("S1", f"{old.open} became {new.open} within epoch {old.epoch}")
         if cause is not None and cause.kind.routine and cause.outcome is not Outcome.ABANDONED:
             roles = [({*one.open, *one.shed} - {*one.overflow}, _fenced(one)) for one in (old, new)]
             if roles[0] != roles[1]:
-                raise Broken(
+                raise RuleViolation(
                     "S24", f"{cause.kind} changed the active and fenced clusters from {roles[0]} to {roles[1]}"
                 )
         for fence in (*old.fences, *old.suspended):
@@ -291,7 +293,7 @@ class Judge:
         by_policy = fence.kind is SwitchKind.FAILOVER and self.fleet.pools[pool].policy.failback is Failback.AUTO
         promoted = cause.kind is SwitchKind.FAILOVER and fence.kind is SwitchKind.FAILOVER and fence.by == cause.by
         if not by_policy and not promoted:
-            raise Broken("S21", f"{cause.kind} {cause.id} lifted the fence of {fence.cluster} by itself")
+            raise RuleViolation("S21", f"{cause.kind} {cause.id} lifted the fence of {fence.cluster} by itself")
 
     def begun(self, intent: Intent, running: Sequence[Intent], recent: Sequence[Intent], state: PoolState) -> None:
         """Judge the beginning of a switch."""
@@ -299,16 +301,16 @@ class Judge:
         for other in running:
             if {*other.pools} & {*intent.pools}:
                 rule = "S17" if intent.automatic and not other.automatic else "S6"
-                raise Broken(rule, f"{intent.id} began while {other.id} ran")
+                raise RuleViolation(rule, f"{intent.id} began while {other.id} ran")
         if not intent.automatic or intent.kind is SwitchKind.DRILL:
             return
         policy = self.fleet.pools[intent.pools[0]].policy
         if policy.mode not in _modes(intent):
-            raise Broken("S16", f"began by itself in mode {policy.mode}")
+            raise RuleViolation("S16", f"began by itself in mode {policy.mode}")
         if self.switched_off is not None and self.switched_off < self.now:
-            raise Broken("S16", "began by itself under the kill switch")
+            raise RuleViolation("S16", "began by itself under the kill switch")
         judge_beginning(
-            Beginning(intent, state, running, recent, self.fleet, self.clusters, self.troubles, self.jumps, self.now,
+            SwitchStart(intent, state, running, recent, self.fleet, self.clusters, self.troubles, self.jumps, self.now,
                       self.waited())
         )  # fmt: skip
 
@@ -328,7 +330,7 @@ class Judge:
         """Take note of the end of a switch."""
         self.tally[f"ended {intent.outcome}"] += 1
         if intent.outcome is Outcome.ABANDONED and not intent.automatic and not self.by_hand:
-            raise Broken("S17", f"{intent.id} of {intent.by} was abandoned: {intent.note}")
+            raise RuleViolation("S17", f"{intent.id} of {intent.by} was abandoned: {intent.note}")
 
     def answered(self, request: Request) -> None:
         """Judge the answer to an operator's request."""
@@ -336,7 +338,7 @@ class Judge:
             return
         self.tally[f"refused to a person: {request.code}"] += 1
         if request.code in EVIDENCE and request.verb is not Verb.APPROVE:
-            raise Broken("S17", f"{request.verb} of a person was refused with {request.code}")
+            raise RuleViolation("S17", f"{request.verb} of a person was refused with {request.code}")
 
     async def look(self, store: Store) -> None:
         """Check the invariants that must hold between cycles."""
@@ -344,23 +346,23 @@ class Judge:
         for pool in pools:
             mine = [one for one in running if pool in one.pools]
             if len(mine) > 1:
-                raise Broken("S6", f"{len(mine)} switches of {pool} run")
+                raise RuleViolation("S6", f"{len(mine)} switches of {pool} run")
         history = tuple(reversed(await store.history(limit=10_000)))
         if history[: len(self.history)] != self.history:
-            raise Broken("S18", "history was changed")
+            raise RuleViolation("S18", "history was changed")
         if history == self.history:
             return
         self.history = history
         ended = [entry.intent for entry in history if entry.intent]
         if len(ended) != len({*ended}):
-            raise Broken("S18", "a switch has two ends in history")
+            raise RuleViolation("S18", "a switch has two ends in history")
         intents = {one.id: one for one in await store.intents(since=0.0)}
         for intent in intents.values():
             if not intent.running and intent.id not in ended:
-                raise Broken("S18", f"{intent.id} ended and history does not tell")
+                raise RuleViolation("S18", f"{intent.id} ended and history does not tell")
         epochs = [intents[one].epochs[self.pool] for one in ended if self.pool in intents[one].epochs]
         if epochs != sorted(epochs):
-            raise Broken("S18", f"history has the epochs {epochs} in another order")
+            raise RuleViolation("S18", f"history has the epochs {epochs} in another order")
 
 
 def _fenced(state: PoolState) -> set[str]:

@@ -13,12 +13,12 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any
 
-from support.e2e.gate_rigs import GateRig, MovingRig, VariableRig
+from support.e2e.gate_rigs import GateRig, ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME, Killed, Rig
-from support.proof.beginnings import Trouble
+from support.proof.beginnings import InjectedFault
 from support.proof.gate_views import GateView, GroupView, ParkingView, VariableView
 from support.proof.judge import Judge, Sender, Sent
-from support.proof.memory import Memory, OneFile
+from support.proof.memory import OneFile, SharedState
 
 from monitor.config import parse
 from monitor.daemon.daemon import Daemon
@@ -48,7 +48,7 @@ QUICK = {
 """A policy whose times are short, so that a walk gets far. Stories with overflows say so."""
 
 
-class Fate(StrEnum):
+class RequestOutcome(StrEnum):
     """What happens to a write request."""
 
     DELIVERED = "delivered"
@@ -61,7 +61,7 @@ class Fate(StrEnum):
 
 
 @dataclass
-class UnderWay:
+class InFlightRequest:
     """A request that has timed out for its sender, and that GitHub has not applied yet."""
 
     due: float
@@ -70,7 +70,7 @@ class UnderWay:
     sent: Sent
 
 
-class Way:
+class FaultyGitHubProxy:
     """One process's connection to GitHub."""
 
     def __init__(self, app: AsgiApp, system: "JudgedSystem", name: str) -> None:
@@ -84,24 +84,24 @@ class Way:
             return
         body = await _body(receive)
         sent = await system.judge.sends(self._name, clusters, json.loads(body), system.store)
-        fate, late = system.fates.pop(0) if system.fates else (Fate.DELIVERED, 0.0)
+        fate, late = system.fates.pop(0) if system.fates else (RequestOutcome.DELIVERED, 0.0)
         system.judge.tally[f"a request was {fate}"] += 1
-        if fate is Fate.LAST:
+        if fate is RequestOutcome.LAST:
             raise Killed
-        if fate is Fate.REFUSED:
+        if fate is RequestOutcome.REFUSED:
             await _refuse(send)
             return
-        if fate in {Fate.LOST, Fate.LATE, Fate.ANSWER_LOST}:
-            if fate is not Fate.LOST:
-                due = system.clock.now() + (late if fate is Fate.LATE else 0.0)
-                system.under_way.append(UnderWay(due, dict(scope), body, sent))
+        if fate in {RequestOutcome.LOST, RequestOutcome.LATE, RequestOutcome.ANSWER_LOST}:
+            if fate is not RequestOutcome.LOST:
+                due = system.clock.now() + (late if fate is RequestOutcome.LATE else 0.0)
+                system.under_way.append(InFlightRequest(due, dict(scope), body, sent))
             system.clock.advance(system.settings.fleet.timing.request_timeout)
             await system.land()
             raise TimeoutError("no answer in time")
         before = system.judge.open_clusters()
         await self._app(scope, _replay(body), send)
         system.judge.lands(sent, before)
-        if fate is Fate.LAST_BUT_LANDS:
+        if fate is RequestOutcome.LAST_BUT_LANDS:
             raise Killed
 
 
@@ -136,9 +136,9 @@ class JudgedSystem:
     options: dict[str, Any] = field(default_factory=dict)
     region_gap: str = "2m"
     max_at_once: int = 10
-    remembers: Callable[[SimClock, float], Memory] = OneFile
-    fates: list[tuple[Fate, float]] = field(default_factory=list)
-    under_way: list[UnderWay] = field(default_factory=list)
+    remembers: Callable[[SimClock, float], SharedState] = OneFile
+    fates: list[tuple[RequestOutcome, float]] = field(default_factory=list)
+    under_way: list[InFlightRequest] = field(default_factory=list)
     processes: dict[str, Process] = field(default_factory=dict)
     asked: int = 0
 
@@ -159,7 +159,7 @@ class JudgedSystem:
         self.off()
 
     def _gate_view(self) -> GateView:
-        if issubclass(self.kind, MovingRig):
+        if issubclass(self.kind, ScaleSetGroupRig):
             return ParkingView(self.world, CLUSTERS, POOL)
         if issubclass(self.kind, VariableRig):
             names = {one.cluster: one.scale_set for one in self.settings.fleet.pools[POOL].members}
@@ -175,7 +175,7 @@ class JudgedSystem:
     def start(self, name: str = "a") -> None:
         """Start a process with this name on the current store."""
         store, lease = self.memory.process(name)
-        way = Way(self._app, self, name)
+        way = FaultyGitHubProxy(self._app, self, name)
         daemon = self.rig.make_daemon(store, lease, self.rig.seams(way))
         self.processes[name] = Process(name, daemon, lease)
         self.judge.senders[name] = Sender(name, self.clock.now())
@@ -263,7 +263,7 @@ class JudgedSystem:
         scale_set = {"scale_set": self.settings.fleet.pools[POOL].member(cluster).scale_set} if asked else {}
         where = {"cluster": cluster} if cluster else {}
         self.world.faults.start(kind, **where, **scale_set, **more)
-        self.judge.troubles.append(Trouble(kind, cluster, self.clock.now()))
+        self.judge.troubles.append(InjectedFault(kind, cluster, self.clock.now()))
 
     def heal(self) -> None:
         """Clear all faults."""

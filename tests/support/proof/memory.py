@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Protocol, Self
 
 from support.e2e.parts import CachingStore
 from support.e2e.rig import Killed
-from support.proof.judge import Judge, Ledger
+from support.proof.judge import Judge, LeaseRecord
 from support.store.management import MANAGEMENT, management_lease
 
 from monitor.model.errors import Transient
@@ -29,7 +29,7 @@ else:
     _Base = object
 
 
-class Witnessed(_Base):
+class JudgedStore(_Base):
     """The real store; each change is shown to the judge with what was there before.
 
     Attributes:
@@ -100,15 +100,15 @@ class Witnessed(_Base):
             raise Transient("the disk under the store is full")
 
 
-class WitnessedFile(Witnessed, CachingStore):
+class WitnessedFile(JudgedStore, CachingStore):
     """One file, which all processes have open."""
 
 
-class WitnessedConfigMaps(Witnessed, KubernetesStore):
+class WitnessedConfigMaps(JudgedStore, KubernetesStore):
     """One process's view of ConfigMaps."""
 
 
-class Memory(Protocol):
+class SharedState(Protocol):
     """The state that all processes share.
 
     Attributes:
@@ -116,8 +116,8 @@ class Memory(Protocol):
         ledger: the leader, seen from outside.
     """
 
-    store: Witnessed
-    ledger: Ledger
+    store: JudgedStore
+    ledger: LeaseRecord
 
     def process(self, name: str) -> tuple[Store, Lease]:
         """The store and the lease of a process that begins."""
@@ -134,25 +134,25 @@ class OneFile:
 
     def __init__(self, clock: SimClock, seconds: float) -> None:
         self._clock, self._seconds = clock, seconds
-        self.ledger = Ledger()
-        self.store: Witnessed = WitnessedFile.in_memory(clock)
+        self.ledger = LeaseRecord()
+        self.store: JudgedStore = WitnessedFile.in_memory(clock)
         self.store.outside = self.store
 
     def process(self, name: str) -> tuple[Store, Lease]:
-        """See ``Memory``."""
+        """See ``SharedState``."""
         return self.store, SharedLease(self.ledger, name, self._clock, self._seconds)
 
     def cut(self, name: str, *, off: bool) -> None:
-        """See ``Memory``."""
+        """See ``SharedState``."""
 
     def slow_down(self, name: str, seconds: float) -> None:
-        """See ``Memory``."""
+        """See ``SharedState``."""
 
 
 class SharedLease:
     """Implements ``ports.Lease`` on a record that all replicas share; each relies on what it last read."""
 
-    def __init__(self, ledger: Ledger, name: str, clock: SimClock, seconds: float) -> None:
+    def __init__(self, ledger: LeaseRecord, name: str, clock: SimClock, seconds: float) -> None:
         self._ledger, self._name, self._clock, self._seconds = ledger, name, clock, seconds
         self._believed = float("-inf")
 
@@ -178,15 +178,15 @@ class ConfigMaps:
 
     def __init__(self, clock: SimClock, seconds: float) -> None:
         self._clock, self._seconds = clock, seconds
-        self.ledger = Ledger()
+        self.ledger = LeaseRecord()
         self._api = WatchedApi(self._lease_written)
         self._proxies: dict[str, ManagementProxy] = {}
         self._lives: dict[str, str] = {}
-        self.store: Witnessed = self._opened(ManagementProxy(self._api), 0.0)
+        self.store: JudgedStore = self._opened(ManagementProxy(self._api), 0.0)
         self.store.outside = self.store
 
     def process(self, name: str) -> tuple[Store, Lease]:
-        """See ``Memory``. A restarted process has a new identity in the Lease."""
+        """See ``SharedState``. A restarted process has a new identity in the Lease."""
         proxy = self._proxies[name] = ManagementProxy(self._api)
         life = f"{name}-{len(self._lives)}"
         self._lives[life] = name
@@ -196,12 +196,12 @@ class ConfigMaps:
         return store, lease
 
     def cut(self, name: str, *, off: bool) -> None:
-        """See ``Memory``."""
+        """See ``SharedState``."""
         if name in self._proxies:
             self._proxies[name].away = off
 
     def slow_down(self, name: str, seconds: float) -> None:
-        """See ``Memory``."""
+        """See ``SharedState``."""
 
         async def wait(_method: str, _path: str) -> None:
             self._clock.advance(seconds)
@@ -209,7 +209,7 @@ class ConfigMaps:
         if name in self._proxies:
             self._proxies[name].waits = wait if seconds else None
 
-    def _opened(self, proxy: ManagementProxy, reuse: float) -> Witnessed:
+    def _opened(self, proxy: ManagementProxy, reuse: float) -> JudgedStore:
         return WitnessedConfigMaps(Objects(proxy, MANAGEMENT), self._clock, reuse=reuse)  # type: ignore[call-arg, arg-type]
 
     def _lease_written(self, lease: Mapping[str, Any]) -> None:

@@ -1,7 +1,7 @@
 """The rules of switching: S for safety, L for liveness.
 
 ``judge.py`` checks every request to GitHub and every stored record against them, without the daemon's own view. S19,
-S20, S22 and the liveness rules are checked by the stories in ``stories.py`` and ``chapters.py``. S4 and S8 hold for
+S20, S22 and the liveness rules are checked by the stories in ``stories.py`` and ``story_rules.py``. S4 and S8 hold for
 requests that take effect within their timeout; a later one is detected and corrected (``test_late_requests.py``).
 """
 

@@ -4,7 +4,7 @@ import re
 from typing import Any
 
 import pytest
-from support.sim.asking import run
+from support.sim.client import run
 
 from monitor.sim.listener import Listener
 from monitor.sim.timeline import SimClock

@@ -17,9 +17,9 @@ from rich.box import MARKDOWN
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
 from rich.table import Table
+from support.soak.batch import Figures, every
 from support.soak.judge import FAILURES, NO_SWITCH, Mistake
 from support.soak.play import play, quiet
-from support.soak.row import Figures, every
 from support.soak.timelines import numbered
 
 from monitor.model.status import Status

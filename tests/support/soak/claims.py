@@ -50,7 +50,7 @@ class Blame:
 
 
 @dataclass(frozen=True)
-class Claims:
+class CycleReport:
     """One cycle.
 
     Attributes:
@@ -70,11 +70,11 @@ class Claims:
     pages: Sequence[Page] = ()
 
 
-def claims_of(status: Status, pages: Sequence[Page]) -> Claims:
+def claims_of(status: Status, pages: Sequence[Page]) -> CycleReport:
     """Return what a status shows."""
     verdicts, decisions = status.assessment.verdicts, status.decisions
     failed = (verdict.finding for verdict in verdicts.values() if verdict.health is Health.FAILED)
-    return Claims(
+    return CycleReport(
         moves=[_move(intent) for intent in (*status.switches, *status.running) if intent.automatic],
         busy=bool(status.running),
         reported=frozenset(

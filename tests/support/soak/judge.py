@@ -28,9 +28,9 @@ from dataclasses import dataclass, field
 from support.soak import bounds
 from support.soak.bounds import GRACE, RECENT
 from support.soak.causes import explains
-from support.soak.claims import Blame, Claims, SeenSwitch
+from support.soak.claims import Blame, CycleReport, SeenSwitch
 from support.soak.timelines import HARMLESS, Timeline, Trouble
-from support.soak.truth import GITHUB, Truth, places
+from support.soak.truth import GITHUB, GroundTruth, places
 
 from monitor.demo.scenario.pages import Page
 from monitor.model.verdict import Subject, SubjectKind
@@ -94,7 +94,7 @@ class Judge:
     """
 
     timeline: Timeline
-    truth: Truth
+    truth: GroundTruth
     began: float
     mistakes: list[Mistake] = field(default_factory=list)
     _since: dict[tuple[str, ...], float] = field(default_factory=dict)
@@ -136,7 +136,7 @@ class Judge:
         moved = {pool for move in self.failovers for pool in move.pools} >= set(self.timeline.fleet.pools)
         return moved and not self._running and now - last > QUIET
 
-    def look(self, claims: Claims, now: float) -> None:
+    def look(self, claims: CycleReport, now: float) -> None:
         """Run all checks after a cycle."""
         self._keep(now)
         self._running = claims.busy
@@ -318,7 +318,7 @@ class Judge:
 
     # Missed switches.
 
-    def _judge_rest(self, pool: str, claims: Claims, now: float) -> None:
+    def _judge_rest(self, pool: str, claims: CycleReport, now: float) -> None:
         fleet, truth = self.timeline.fleet, self.truth
         for cluster in fleet.clusters:
             opened = [one for one in fleet.clusters if one != cluster and truth.lets_in(pool, one)]
@@ -351,7 +351,7 @@ class Judge:
         undeclared = (2 if self.truth.world.status_page.refusing else 1) * bounds.UNDECLARED
         return limit * (bounds.LATER if self.timeline.slow else 1.0) + (undeclared if unclear else 0.0)
 
-    def _missed(self, step: str, pool: str, cluster: str, claims: Claims, now: float) -> None:
+    def _missed(self, step: str, pool: str, cluster: str, claims: CycleReport, now: float) -> None:
         self._done.add(pool)
         faults = ", ".join(sorted({one.fault for one in self._recent_faults(now, cluster)})) or "load"
         decision, what = claims.decisions.get(pool, "nothing"), "no standby open" if step == "open" else "not closed"
@@ -369,7 +369,7 @@ class Judge:
         anew = max((at for at in (*self.timeline.jumps, *self.timeline.restarts) if at <= elapsed), default=0.0)
         return elapsed - anew
 
-    def _asked(self, claims: Claims, pool: str, cluster: str) -> bool:
+    def _asked(self, claims: CycleReport, pool: str, cluster: str) -> bool:
         """Return whether a failover was proposed to the operator, in a case where only a proposal is promised.
 
         That applies if the runners outlived an unreachable API, because waiting may help as much as a failover.
@@ -429,7 +429,7 @@ class Judge:
         """Return the seconds for which jobs were queued or failing beyond the limit without any report."""
         return self._silent
 
-    def _judge_silence(self, pool: str, claims: Claims, now: float) -> None:
+    def _judge_silence(self, pool: str, claims: CycleReport, now: float) -> None:
         """Count the time since the last check if jobs have been queued for too long and nothing reports it."""
         bound = bounds.LONG_WAIT + GRACE
         # A switch that closes a gate implies that earlier jobs may stay queued.
@@ -462,7 +462,7 @@ class Judge:
             return 0
         return self.truth.jobs_fail(pool, cluster, now, min(bounds.FAILED_WITHIN, self._undisturbed(now)))
 
-    def _is_reported(self, pool: str, claims: Claims) -> bool:
+    def _is_reported(self, pool: str, claims: CycleReport) -> bool:
         """Return whether a finding, or a verdict that has not cleared yet, covers where the pool's jobs go."""
         opened = {one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one)}
         return claims.busy or any(self._concerns(subject, pool, opened) for subject in claims.reported)
@@ -480,7 +480,7 @@ class Judge:
             case _:
                 return True
 
-    def _judge_pages(self, claims: Claims, now: float, *, saved: bool) -> None:
+    def _judge_pages(self, claims: CycleReport, now: float, *, saved: bool) -> None:
         if saved or self.truth.harmed(now) or self._for(now, "hidden") >= bounds.LONG_WAIT:
             self._harmed_at = now
         unneeded = [page for page in (*self._doubted, *claims.pages) if self._harmed_at < page.at - RECENT]
@@ -501,7 +501,7 @@ class Judge:
             and one.at <= elapsed <= (elapsed if one.until is None else one.until + RECENT)
         ]
 
-    def _judge_blame(self, claims: Claims, now: float) -> None:
+    def _judge_blame(self, claims: CycleReport, now: float) -> None:
         for finding in claims.blames:
             subject = finding.subject
             if finding.code in OURS or (finding.code, str(subject)) in self._reported:

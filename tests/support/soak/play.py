@@ -12,7 +12,7 @@ from support.soak.judge import Judge
 from support.soak.rig import SoakRig, rig_of
 from support.soak.surroundings import SlowRig, run_in_virtual_time
 from support.soak.timelines import SETTLE, Timeline
-from support.soak.truth import Truth
+from support.soak.truth import GroundTruth
 
 from monitor.demo.scenario.pages import Pager
 from monitor.model.status import Status
@@ -64,7 +64,7 @@ async def _play(timeline: Timeline, folder: Path, change: Change | None, watch: 
         change(rig)
     await rig.run(SETTLE)
     began = rig.clock.now()
-    judge = Judge(timeline, Truth(rig.world, timeline.fleet), began)
+    judge = Judge(timeline, GroundTruth(rig.world, timeline.fleet), began)
     pager = Pager()
 
     def look(status: Status) -> None:

@@ -27,7 +27,7 @@ _WAITS = {JobState.QUEUED, *_BOUND}
 
 
 @dataclass(frozen=True)
-class Truth:
+class GroundTruth:
     """Reads the real state of a world.
 
     Attributes:

@@ -60,7 +60,7 @@ class QueueTimes:
 
 
 @dataclass(frozen=True)
-class Said:
+class Reported:
     """Everything that the daemon reported in one play; ``incidents`` are as of its end."""
 
     statements: Sequence[Statement]
@@ -70,7 +70,7 @@ class Said:
 
 
 @dataclass(frozen=True)
-class Happened:
+class ActualEvents:
     """What happened in that play.
 
     Attributes:
@@ -99,7 +99,7 @@ class _Queue:
         return max(map(self.at, (since, *begins)))
 
 
-def contradictions(said: Said, happened: Happened) -> list[str]:
+def contradictions(said: Reported, happened: ActualEvents) -> list[str]:
     """Return how the daemon's statements contradict the job log, the first case of each kind."""
     found: dict[str, str] = {}
     began = said.statements[0].at
@@ -112,7 +112,7 @@ def contradictions(said: Said, happened: Happened) -> list[str]:
 Case = tuple[str, float, str]
 
 
-def _silence(said: Said, happened: Happened) -> Iterator[Case]:
+def _silence(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield what goes unreported for longer than ``LAG``."""
     late = _Queue([wait for wait in happened.waits if wait.routable], LATE)
     since: dict[str, float] = {}
@@ -136,7 +136,7 @@ def _silence(said: Said, happened: Happened) -> Iterator[Case]:
             yield "healthy during an overflow", one.at, headline.title
 
 
-def _early_ends(said: Said, happened: Happened) -> Iterator[Case]:
+def _early_ends(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield incidents and pages that end, without a successor, while their jobs still wait."""
     routable = [wait for wait in happened.waits if wait.routable]
 
@@ -153,7 +153,7 @@ def _early_ends(said: Said, happened: Happened) -> Iterator[Case]:
             yield "page ended early", page.resolved_at, f"{jobs} jobs still wait; {page.summary}"
 
 
-def _repetitions(said: Said, happened: Happened) -> Iterator[Case]:
+def _repetitions(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield more incidents or pages than there were causes. A page that replaces an open one is an escalation."""
     outages = happened.causes + _relapses(happened.waits)
     if len(said.incidents) > outages:
@@ -173,7 +173,7 @@ def _relapses(waits: Sequence[Wait]) -> int:
     return max(relapses, 0)
 
 
-def _overstated_queues(said: Said, happened: Happened) -> Iterator[Case]:
+def _overstated_queues(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     queue = _Queue(happened.waits)
     for one in said.statements:
         in_incidents = sum(incident.impact.queued for incident in one.overview.incidents)
@@ -183,7 +183,7 @@ def _overstated_queues(said: Said, happened: Happened) -> Iterator[Case]:
             yield "too many queued", one.at, f"at least {claimed} for {most}; {one.headline.title}"
 
 
-def _overstated_impact(said: Said, happened: Happened) -> Iterator[Case]:
+def _overstated_impact(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     end = said.statements[-1].at
     for incident in said.incidents:
         first, last, impact = incident.started_at - LAG, incident.ended_at or end, incident.impact
@@ -201,7 +201,7 @@ def _overstated_impact(said: Said, happened: Happened) -> Iterator[Case]:
                 yield f"too high: {kind}", last, f"at least {claimed:.0f} for {true:.0f}; {incident.title}"
 
 
-def _queue_times(said: Said, happened: Happened) -> Iterator[Case]:
+def _queue_times(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield the figures of the report that are wrong and not marked as estimates."""
     began, end = said.statements[0].at, said.statements[-1].at
     for shown in said.queue_times:

@@ -5,7 +5,7 @@ import math
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from support.truth.judge import Page, QueueTimes, Said, Statement
+from support.truth.judge import Page, QueueTimes, Reported, Statement
 
 from monitor.demo.scenario import Scenario
 from monitor.model.records import NO_SAMPLE
@@ -44,10 +44,10 @@ class Witness:
         await send({"type": "http.response.body", "body": b"{}"})
 
     @property
-    def said(self) -> Said:
+    def said(self) -> Reported:
         records = self._last.records
         incidents = [incident_doc(incident) for incident in records.incidents]
-        return Said(self._statements, self._pages, incidents, list(self._queue_times()))
+        return Reported(self._statements, self._pages, incidents, list(self._queue_times()))
 
     def _queue_times(self) -> Iterator[QueueTimes]:
         records = self._last.records

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from support.act.requests import serve
-from support.act.stage import Process, Stage
+from support.act.stage import Process, SwitchRig
 from support.web.phone import PAGE, Phone
 from support.web.tokens import TOKEN
 
@@ -18,7 +18,7 @@ from monitor.web.publisher import Publisher
 
 
 @dataclass
-class Desk:
+class ActionPageRig:
     """The page beside a leader, which takes its turn whenever the page waits.
 
     Attributes:
@@ -26,7 +26,7 @@ class Desk:
         good: the page's valid tokens.
     """
 
-    stage: Stage
+    stage: SwitchRig
     process: Process
     good: tuple[bytes, ...] = (TOKEN.encode(),)
     publisher: Publisher = field(default_factory=Publisher)

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, ViewportSize, expect, sync_playwright
 from support.paths import ROOT
-from support.web.site import Site
+from support.web.site import WebServer
 
 expect.set_options(timeout=30_000)  # Chromium gets little CPU on a busy machine
 
@@ -26,7 +26,7 @@ def browser() -> Iterator[Browser]:
         opened.close()
 
 
-def visit(browser: Browser, site: Site, path: str = "", **options: Any) -> Page:
+def visit(browser: Browser, site: WebServer, path: str = "", **options: Any) -> Page:
     """Open a view and wait until it is drawn. Errors in the browser's console go to ``site.complaints``."""
     page = browser.new_page(**options)
     page.on("pageerror", lambda error: site.complaints.append(str(error)))

@@ -7,7 +7,7 @@ from playwright.sync_api import sync_playwright
 from support.paths import ROOT
 from support.web import fleets
 from support.web.browser import ARGUMENTS, CHROMIUM, visit
-from support.web.past import aside, fill, with_past
+from support.web.sample_history import aside, fill, with_past
 from support.web.site import LastShown, serving
 from support.web.tokens import TOKEN
 

@@ -33,7 +33,7 @@ class LastShown(SystemClock):
 
 
 @dataclass
-class Site:
+class WebServer:
     publisher: Publisher
     url: str
     clock: Clock
@@ -51,7 +51,7 @@ def serving(
     clock: Clock | None = None,
     lookup: Lookup | None = None,
     store: Store | None = None,
-) -> Iterator[Site]:
+) -> Iterator[WebServer]:
     publisher, clock = Publisher(), clock or LastShown()
     access = access or AccessRules()
     links = Links(access.tokens, "", clock) if access.actions and access.tokens else None
@@ -68,7 +68,7 @@ def serving(
     thread = threading.Thread(target=server.run, kwargs={"sockets": [listener]})
     thread.start()
     try:
-        yield Site(publisher, f"http://127.0.0.1:{listener.getsockname()[1]}/", clock)
+        yield WebServer(publisher, f"http://127.0.0.1:{listener.getsockname()[1]}/", clock)
     finally:
         publisher.close()
         server.should_exit = True

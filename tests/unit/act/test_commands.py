@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.act.requests import ask, proposed, serve
-from support.act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Groups, Killed, Stage, image
+from support.act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Groups, Killed, SwitchRig, image
 from support.decide.scene import EU, NOW, US, Scene, gate, pool, verdict
 
 from monitor.act.command_plans import CycleResult
@@ -20,13 +20,13 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.fixture
-async def stage(tmp_path: Path) -> Stage:
-    stage = Stage(tmp_path / "state.db")
+async def stage(tmp_path: Path) -> SwitchRig:
+    stage = SwitchRig(tmp_path / "state.db")
     await stage.adopt()
     return stage
 
 
-async def test_switchover_moves_the_pool_and_answers_with_its_outcome(stage: Stage) -> None:
+async def test_switchover_moves_the_pool_and_answers_with_its_outcome(stage: SwitchRig) -> None:
     answer = await ask(stage, Verb.SWITCHOVER, "linux", {"to": US})
     assert (answer.state, answer.code) == (RequestState.DONE, "ok")
     assert answer.intent in answer.answer
@@ -34,12 +34,12 @@ async def test_switchover_moves_the_pool_and_answers_with_its_outcome(stage: Sta
 
 
 @pytest.mark.parametrize("name", [EU, "eu"])
-async def test_a_cluster_or_a_region_moves_every_pool_that_is_open_there(stage: Stage, name: str) -> None:
+async def test_a_cluster_or_a_region_moves_every_pool_that_is_open_there(stage: SwitchRig, name: str) -> None:
     assert (await ask(stage, Verb.SWITCHOVER, name, {"to": US})).code == "ok"
     assert stage.groups.state(SOURCE) is GateState.SHUT
 
 
-async def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(stage: Stage) -> None:
+async def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(stage: SwitchRig) -> None:
     answer = await ask(stage, Verb.SWITCHOVER, "linux", {"to": US}, dry_run=True)
     assert (answer.state, answer.code, stage.groups.landed) == (RequestState.DONE, "ok", [])
     assert "PUT /orgs/acme/actions/runner-groups/" in answer.answer
@@ -47,7 +47,7 @@ async def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(stage: Stage) 
     assert "Steps: open acme/arc-us, then close acme/arc-eu, then wait for a job on linux@us-east" in answer.answer
 
 
-async def test_failback_returns_to_where_the_switch_came_from(stage: Stage) -> None:
+async def test_failback_returns_to_where_the_switch_came_from(stage: SwitchRig) -> None:
     there = await ask(stage, Verb.SWITCHOVER, "linux", {"to": US})
     process = stage.process()
     await process.store.submit(Request("r-2", Verb.FAILBACK, "ann", NOW, there.intent))
@@ -69,15 +69,15 @@ async def test_failback_returns_to_where_the_switch_came_from(stage: Stage) -> N
     )
 
 
-def unready(stage: Stage) -> None:
+def unready(stage: SwitchRig) -> None:
     stage.scene.ready[f"linux@{US}"] = False
 
 
-def unread(stage: Stage) -> None:
+def unread(stage: SwitchRig) -> None:
     stage.scene.gates[f"linux@{US}"] = GateState.UNKNOWN
 
 
-def unchanged(stage: Stage) -> None:
+def unchanged(stage: SwitchRig) -> None:
     """Leave the stage as it is; the request itself is invalid."""
 
 
@@ -99,7 +99,7 @@ def unchanged(stage: Stage) -> None:
     ],
 )
 async def test_impossible_request_is_refused_with_its_code(
-    stage: Stage, spoil: object, verb: Verb, target: str, arguments: dict[str, str], code: str
+    stage: SwitchRig, spoil: object, verb: Verb, target: str, arguments: dict[str, str], code: str
 ) -> None:
     spoil(stage)  # type: ignore[operator]
     answer = await ask(stage, verb, target, arguments)
@@ -108,12 +108,12 @@ async def test_impossible_request_is_refused_with_its_code(
     assert stage.groups.landed == []
 
 
-async def test_force_skips_the_readiness_checks(stage: Stage) -> None:
+async def test_force_skips_the_readiness_checks(stage: SwitchRig) -> None:
     unready(stage)
     assert (await ask(stage, Verb.SWITCHOVER, "linux", {"to": US, "force": "true"})).code == "ok"
 
 
-async def test_a_second_switch_is_refused_with_the_name_of_the_first(stage: Stage) -> None:
+async def test_a_second_switch_is_refused_with_the_name_of_the_first(stage: SwitchRig) -> None:
     process = stage.process()
     running = await process.starter.begin(await stage.wanted(process), AUTOMATIC)
     await process.store.close()
@@ -122,7 +122,7 @@ async def test_a_second_switch_is_refused_with_the_name_of_the_first(stage: Stag
     assert (answer.code, running.id in answer.answer) == ("switch-running", True)
 
 
-async def test_github_error_is_reported_without_a_crash(stage: Stage) -> None:
+async def test_github_error_is_reported_without_a_crash(stage: SwitchRig) -> None:
     async def broken(_: object) -> None:
         raise Permanent("GitHub answered 422")
 
@@ -136,7 +136,7 @@ async def test_github_error_is_reported_without_a_crash(stage: Stage) -> None:
     assert (answer.code, answer.answer) == ("error", "GitHub answered 422")
 
 
-async def test_pause_and_unpause_are_kept_with_owner_reason_and_end(stage: Stage) -> None:
+async def test_pause_and_unpause_are_kept_with_owner_reason_and_end(stage: SwitchRig) -> None:
     assert (await ask(stage, Verb.PAUSE, "linux", {"until": str(NOW + 600), "reason": "upgrade"})).code == "ok"
     process = stage.process()
     (pause,) = await process.store.pauses()
@@ -183,7 +183,7 @@ async def test_an_approved_proposal_names_who_approved_it(tmp_path: Path) -> Non
         assert (answer.code, f"bob already approved {proposal.id}" in answer.answer) == ("unknown-proposal", True)
 
 
-async def test_a_confirmed_plan_is_carried_out_only_as_it_was_shown(stage: Stage) -> None:
+async def test_a_confirmed_plan_is_carried_out_only_as_it_was_shown(stage: SwitchRig) -> None:
     plan = await ask(stage, Verb.SWITCHOVER, "linux", {"to": US}, dry_run=True, name="r-0")
     before = stage.groups.images[SOURCE]
     stage.groups.images[SOURCE] = replace(before, repositories=before.repositories[1:])
@@ -196,7 +196,7 @@ async def test_a_confirmed_plan_is_carried_out_only_as_it_was_shown(stage: Stage
 
 async def test_pool_without_a_target_does_not_block_other_failovers(tmp_path: Path) -> None:
     only = pool("mac", groups=("mac-eu", "mac-us"))
-    stage = Stage(tmp_path / "state.db", scene=Scene((pool(), replace(only, members=only.members[:1]))).fail())
+    stage = SwitchRig(tmp_path / "state.db", scene=Scene((pool(), replace(only, members=only.members[:1]))).fail())
     stage.groups.images[gate("mac-eu")] = image(gate("mac-eu"), WEB, CANARY)
     await stage.adopt()
     answer = await ask(stage, Verb.FAILOVER, EU, {"to": US})
@@ -204,7 +204,7 @@ async def test_pool_without_a_target_does_not_block_other_failovers(tmp_path: Pa
     assert "Not started for mac: mac has no scale set in 'us-east'" in answer.answer
 
 
-async def test_proposal_of_a_removed_pool_is_refused(stage: Stage) -> None:
+async def test_proposal_of_a_removed_pool_is_refused(stage: SwitchRig) -> None:
     process = stage.process()
     await process.store.save_proposal(Proposal("p-1", "gone", (EU,), (US,), "RunnersPending", "", NOW, NOW + 900))
     await process.store.close()
@@ -213,7 +213,7 @@ async def test_proposal_of_a_removed_pool_is_refused(stage: Stage) -> None:
 
 
 async def test_request_that_raises_is_refused_and_the_next_one_is_served(
-    stage: Stage, monkeypatch: pytest.MonkeyPatch
+    stage: SwitchRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as broken:
         broken.setattr("monitor.act.command_plans.planned", lambda *_, **__: 1 / 0)
@@ -233,7 +233,7 @@ async def test_a_denied_proposal_stays_denied(tmp_path: Path) -> None:
     await process.store.close()
 
 
-async def test_switchover_stores_the_requested_pool_state(stage: Stage) -> None:
+async def test_switchover_stores_the_requested_pool_state(stage: SwitchRig) -> None:
     await ask(stage, Verb.SWITCHOVER, "linux", {"to": US})
     process = stage.process()
     state = (await process.store.pools())["linux"]
@@ -242,7 +242,7 @@ async def test_switchover_stores_the_requested_pool_state(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("phase", [Phase.ROLLING_BACK, Phase.STABLE])
-async def test_undo_of_a_switch_that_is_already_ending_does_not_crash(stage: Stage, phase: Phase) -> None:
+async def test_undo_of_a_switch_that_is_already_ending_does_not_crash(stage: SwitchRig, phase: Phase) -> None:
     """The leader may have crashed after reversing the switch, or after its last step, before answering the operator."""
     process = stage.process()
     intent = await process.starter.begin(await stage.wanted(process), PLANNED)
@@ -270,7 +270,7 @@ INVALID: dict[str, tuple[Verb, dict[str, str], str]] = {
 
 
 @pytest.mark.parametrize("name", INVALID)
-async def test_invalid_request_is_refused_and_the_next_one_is_served(name: str, stage: Stage) -> None:
+async def test_invalid_request_is_refused_and_the_next_one_is_served(name: str, stage: SwitchRig) -> None:
     verb, arguments, expected = INVALID[name]
     process = stage.process()
     await process.store.submit(Request("r-0", verb, "ann", NOW, "linux", arguments))
@@ -291,7 +291,7 @@ async def test_whole_region_moves_despite_a_crash_between_two_pools(verb: Verb, 
         ref: image(ref, CANARY) for ref in (TARGET, here)
     }
     scene = Scene(pools=(pool(), pool("gpu", groups=("gpu-eu", "gpu-us"))))
-    stage = Stage(tmp_path / "state.db", scene, Groups(gates))
+    stage = SwitchRig(tmp_path / "state.db", scene, Groups(gates))
     await stage.adopt()
     process = stage.process()
     await process.store.submit(Request("r-1", verb, "ann", NOW, EU, {"to": US, "force": "true"}))

@@ -5,7 +5,18 @@ from pathlib import Path
 
 import pytest
 from support.act.courses import CASES, Case, carry, cause, jobs, out_of, prepared, stopped_in, to_us
-from support.act.stage import CANARY, SOURCE, TARGET, WEB, Fuse, Killed, Moves, Process, Stage, image
+from support.act.stage import (
+    CANARY,
+    SOURCE,
+    TARGET,
+    WEB,
+    CrashTrigger,
+    Killed,
+    PhaseTransitions,
+    Process,
+    SwitchRig,
+    image,
+)
 from support.decide.scene import EU, US, Scene, pool, verdict
 
 from monitor.act.plan import differences, proving
@@ -18,20 +29,20 @@ pytestmark = pytest.mark.anyio
 RUNNING = frozenset({Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING, Phase.ROLLING_BACK, Phase.NEEDS_HUMAN})
 
 
-async def live(case: Case, stage: Stage, process: Process) -> Intent:
+async def live(case: Case, stage: SwitchRig, process: Process) -> Intent:
     wanted = await case.wanted(stage, process)
     intent = await process.starter.begin(wanted, cause(case.kind))
     return await stage.carry_on(process, intent, jobs(stage))
 
 
-async def state(stage: Stage) -> PoolState:
+async def state(stage: SwitchRig) -> PoolState:
     process = stage.process()
     found = (await process.store.pools())["linux"]
     await process.store.close()
     return replace(found, fences=tuple(replace(fence, intent="") for fence in found.fences))
 
 
-def images(stage: Stage) -> dict[str, tuple[object, ...]]:
+def images(stage: SwitchRig) -> dict[str, tuple[object, ...]]:
     return {ref.group: (one.visibility, one.repositories) for ref, one in stage.groups.images.items()}
 
 
@@ -39,14 +50,14 @@ def images(stage: Stage) -> dict[str, tuple[object, ...]]:
 async def test_switch_has_the_same_outcome_after_a_crash_at_any_point(name: str, tmp_path: Path) -> None:
     case = CASES[name]
     whole = await prepared(case, tmp_path / "whole.db")
-    fuse = Fuse()
+    fuse = CrashTrigger()
     process = whole.process(fuse)
     assert (await live(case, whole, process)).outcome is Outcome.DONE
     await process.store.close()
     assert fuse.calls > 5
     for at in range(1, fuse.calls + 1):
         stage = await prepared(case, tmp_path / f"{at}.db")
-        process = stage.process(Fuse(at))
+        process = stage.process(CrashTrigger(at))
         with pytest.raises(Killed):
             await live(case, stage, process)
         await process.store.close()
@@ -64,7 +75,7 @@ async def test_switch_has_the_same_outcome_after_a_crash_at_any_point(name: str,
         assert_one_open(case, stage)
 
 
-def assert_one_open(case: Case, stage: Stage) -> None:
+def assert_one_open(case: Case, stage: SwitchRig) -> None:
     """Assert that after every applied write some gate is open, and the canary has access everywhere."""
     for _, _, after in stage.groups.landed:
         serving = [ref for ref, one in after.items() if WEB in one.repositories]
@@ -108,7 +119,7 @@ PHASES = {
 ONE_EACH = ("switchover", "fence-first", "drain", "resume", "drill")
 
 
-async def reached(case: Case, path: Path, phase: Phase, moves: Moves) -> tuple[Stage, Intent]:
+async def reached(case: Case, path: Path, phase: Phase, moves: PhaseTransitions) -> tuple[SwitchRig, Intent]:
     """Return a fresh stage on which the case has reached a phase."""
     stage = await prepared(case, path, moves)
     if phase is Phase.NEEDS_HUMAN:
@@ -127,7 +138,7 @@ async def reached(case: Case, path: Path, phase: Phase, moves: Moves) -> tuple[S
     return stage, await stopped_in(case, stage, phase)
 
 
-async def taken_back(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
+async def taken_back(case: Case, path: Path, phase: Phase, moves: PhaseTransitions) -> None:
     """An operator rolls the switch back; GitHub refuses at first, then accepts."""
     stage, intent = await reached(case, path, phase, moves)
     process = stage.process()
@@ -142,7 +153,7 @@ async def taken_back(case: Case, path: Path, phase: Phase, moves: Moves) -> None
     assert (await carry(stage, turned) if turned.running else turned).outcome is Outcome.ROLLED_BACK
 
 
-async def superseded(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
+async def superseded(case: Case, path: Path, phase: Phase, moves: PhaseTransitions) -> None:
     """The pool is taken out of the configuration while its switch runs."""
     stage, intent = await reached(case, path, phase, moves)
     stage.scene.pools, stage.removed = (pool("another"),), {"linux"}
@@ -151,7 +162,7 @@ async def superseded(case: Case, path: Path, phase: Phase, moves: Moves) -> None
     assert len(stage.groups.landed) == landed
 
 
-async def refused(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
+async def refused(case: Case, path: Path, phase: Phase, moves: PhaseTransitions) -> None:
     """GitHub refuses the next write, and accepts it later."""
     stage, intent = await reached(case, path, phase, moves)
     stage.groups.refuse = {"arc-eu": Permanent("422"), "arc-us": Permanent("422")}
@@ -162,7 +173,7 @@ async def refused(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
     assert after.outcome is (Outcome.DONE if turned.phase is Phase.NEEDS_HUMAN else Outcome.ROLLED_BACK)
 
 
-async def shut_again(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
+async def shut_again(case: Case, path: Path, phase: Phase, moves: PhaseTransitions) -> None:
     """A user closes the opened gate, before the source is closed or during verification."""
     stage, intent = await reached(case, path, phase, moves)
     opened = next(step for step in intent.steps if step.action is StepAction.OPEN)
@@ -177,7 +188,7 @@ async def shut_again(case: Case, path: Path, phase: Phase, moves: Moves) -> None
     assert (await carry(stage, intent)).outcome is Outcome.DONE
 
 
-async def expired(case: Case, path: Path, moves: Moves) -> None:
+async def expired(case: Case, path: Path, moves: PhaseTransitions) -> None:
     stage, intent = await reached(case, path, Phase.VERIFYING, moves)
     process = stage.process()
     stage.clock.advance(1000)
@@ -186,7 +197,7 @@ async def expired(case: Case, path: Path, moves: Moves) -> None:
     assert ended.outcome is Outcome.INCOMPLETE
 
 
-async def taken_in_hand(case: Case, path: Path, moves: Moves) -> None:
+async def taken_in_hand(case: Case, path: Path, moves: PhaseTransitions) -> None:
     """An operator starts the switch on a pool that needs an operator."""
     stage = await prepared(case, path, moves)
     process = stage.process()
@@ -196,7 +207,7 @@ async def taken_in_hand(case: Case, path: Path, moves: Moves) -> None:
     await process.store.close()
 
 
-async def everything(case: Case, path: Path, moves: Moves) -> None:
+async def everything(case: Case, path: Path, moves: PhaseTransitions) -> None:
     """Run every possible interruption in every phase of a case."""
     await taken_in_hand(case, path, moves)
     phases = PHASES[case.course]
@@ -222,7 +233,7 @@ async def everything(case: Case, path: Path, moves: Moves) -> None:
 
 async def test_executor_uses_every_transition_of_the_table_and_no_other(tmp_path: Path) -> None:
     """The transitions stored between begin and end are exactly those in the table of phases for running switches."""
-    moves = Moves()
+    moves = PhaseTransitions()
     for case in CASES.values():
         stage = await prepared(case, tmp_path, moves)
         process = stage.process()
@@ -282,7 +293,7 @@ async def test_kill_switch_stops_a_running_switch_of_daemon_or_operator(tmp_path
 
 
 async def test_each_pool_behind_an_opened_gate_has_to_be_verified(tmp_path: Path) -> None:
-    stage = Stage(tmp_path / "state.db", Scene(pools=(pool(), pool("gpu"))))
+    stage = SwitchRig(tmp_path / "state.db", Scene(pools=(pool(), pool("gpu"))))
     await stage.adopt()
     process = stage.process()
     intent = await process.starter.begin(await to_us(stage, process), cause(SwitchKind.SWITCHOVER))
@@ -300,7 +311,7 @@ async def test_each_pool_behind_an_opened_gate_has_to_be_verified(tmp_path: Path
 
 
 async def test_switch_of_a_removed_pool_needs_no_verification(tmp_path: Path) -> None:
-    stage = Stage(tmp_path / "state.db")
+    stage = SwitchRig(tmp_path / "state.db")
     await stage.adopt()
     process = stage.process()
     intent = await process.starter.begin(await to_us(stage, process), cause(SwitchKind.SWITCHOVER))

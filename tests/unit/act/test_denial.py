@@ -1,7 +1,7 @@
 """One denial covers every pool that the proposed switch would move."""
 
 import pytest
-from support.act.stage import Stage
+from support.act.stage import SwitchRig
 from support.decide.scene import EU, NOW, Scene, pool
 
 from monitor.act.command_plans import CycleResult
@@ -18,7 +18,7 @@ async def test_denial_covers_the_pools_behind_the_same_gate_and_no_others(tmp_pa
     scene = Scene((pool("linux", asking), pool("gpu", asking), pool("macos", asking, groups=("mac-eu", "mac-us"))))
     for name in scene.states:
         scene.fail(f"{name}@{EU}")
-    stage = Stage(tmp_path / "state.db", scene)
+    stage = SwitchRig(tmp_path / "state.db", scene)
     await stage.adopt()
     process = stage.process()
     decisions = decide(stage.fleet, scene.assessment, scene.with_states(), NOW)

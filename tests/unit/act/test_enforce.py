@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.act.executor_steps import begin, settle
-from support.act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, Held, Stage, image
+from support.act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, FakeLease, SwitchRig, image
 from support.decide.scene import AP, EU, NOW, US, Scene, fleet, gate, pool, verdict
 
 from monitor.act import plan
@@ -23,9 +23,9 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.fixture
-async def stage(tmp_path: Path) -> Stage:
+async def stage(tmp_path: Path) -> SwitchRig:
     """After a failover to us-east; a user has opened the fenced group of eu-west again."""
-    stage = Stage(tmp_path / "state.db")
+    stage = SwitchRig(tmp_path / "state.db")
     await stage.adopt()
     await begin(stage, AUTOMATIC)
     await settle(stage)
@@ -34,12 +34,12 @@ async def stage(tmp_path: Path) -> Stage:
     return stage
 
 
-def reopened(stage: Stage) -> None:
+def reopened(stage: SwitchRig) -> None:
     stage.groups.images[SOURCE] = image(SOURCE, WEB, CANARY)
     stage.scene.gates = {f"linux@{EU}": GateState.PARTIAL, f"linux@{US}": GateState.OPEN}
 
 
-async def enforce(stage: Stage) -> PoolState:
+async def enforce(stage: SwitchRig) -> PoolState:
     process = stage.process()
     gates = {GateStrategy.RUNNER_GROUP_ACCESS: process.gate}
     enforcer = Enforcer(stage.fleet, process.store, gates, stage.guard(process.store), stage.clock)
@@ -49,20 +49,20 @@ async def enforce(stage: Stage) -> PoolState:
     return state
 
 
-async def test_broken_fence_is_closed_again_and_counted(stage: Stage) -> None:
+async def test_broken_fence_is_closed_again_and_counted(stage: SwitchRig) -> None:
     state = await enforce(stage)
     assert stage.groups.images[SOURCE].repositories == (CANARY,)
     assert (state.reverts, state.epoch, state.phase) == (1, 1, Phase.STABLE)
 
 
-async def test_fence_is_left_open_when_all_gates_were_reverted_at_once(stage: Stage) -> None:
+async def test_fence_is_left_open_when_all_gates_were_reverted_at_once(stage: SwitchRig) -> None:
     """The last reading still shows the target open, but it is closed on GitHub."""
     stage.groups.images[TARGET] = image(TARGET, CANARY)
     state = await enforce(stage)
     assert (stage.groups.landed, state.reverts) == ([], 0)
 
 
-async def test_repeated_reverts_need_an_operator(stage: Stage) -> None:
+async def test_repeated_reverts_need_an_operator(stage: SwitchRig) -> None:
     for _ in range(MAX_REVERTS):
         reopened(stage)
         await enforce(stage)
@@ -127,7 +127,7 @@ def test_last_open_gate_is_never_closed(other: GateState) -> None:
     assert broken(found.fleet, situation, found.assessment, NOW) == ()
 
 
-class Fading(Held):
+class Fading(FakeLease):
     """A lease that is lost between the read of a gate and its write."""
 
     def __init__(self) -> None:
@@ -139,13 +139,13 @@ class Fading(Held):
         return 60.0 if self.asked == 1 else 1.0
 
 
-async def test_a_lease_lost_between_read_and_write_sends_nothing(stage: Stage) -> None:
+async def test_a_lease_lost_between_read_and_write_sends_nothing(stage: SwitchRig) -> None:
     stage.lease = Fading()
     await enforce(stage)
     assert stage.groups.landed == []
 
 
-async def test_an_epoch_that_changed_between_read_and_write_sends_nothing(stage: Stage) -> None:
+async def test_an_epoch_that_changed_between_read_and_write_sends_nothing(stage: SwitchRig) -> None:
     process = stage.process()
     situation = await read_situation(process.store, stage.fleet, stage.clock.now())
 
@@ -162,7 +162,7 @@ async def test_an_epoch_that_changed_between_read_and_write_sends_nothing(stage:
     assert stage.groups.landed == []
 
 
-async def test_the_kill_switch_stops_fences_too(stage: Stage) -> None:
+async def test_the_kill_switch_stops_fences_too(stage: SwitchRig) -> None:
     process = stage.process()
     gates = {GateStrategy.RUNNER_GROUP_ACCESS: process.gate}
     stage.stopped = "hands off"
@@ -172,7 +172,7 @@ async def test_the_kill_switch_stops_fences_too(stage: Stage) -> None:
     assert (await process.store.pools())["linux"].reverts == 0
 
 
-async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: Stage) -> None:
+async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: SwitchRig) -> None:
     stage.lease.seconds = stage.fleet.timing.request_timeout
     state = await enforce(stage)
     assert (stage.groups.landed, state.reverts) == ([], 0)
@@ -229,7 +229,7 @@ def test_unanswered_fence_counts_as_our_request(name: str) -> None:
     assert bool(shut_late(found.fleet, situation, found.assessment, NOW)) is ours
 
 
-async def test_fence_request_and_response_are_recorded(stage: Stage) -> None:
+async def test_fence_request_and_response_are_recorded(stage: SwitchRig) -> None:
     process, seen = stage.process(), list[tuple[Unanswered, ...]]()
     send = process.gate.send
 

@@ -13,11 +13,11 @@ from support.act.stage import (
     SOURCE,
     TARGET,
     WEB,
-    Fuse,
+    CrashTrigger,
     Groups,
     Killed,
     Process,
-    Stage,
+    SwitchRig,
     image,
 )
 from support.decide.scene import EU, NOW, US, Scene, gate, pool, verdict
@@ -35,13 +35,13 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.fixture
-async def stage(tmp_path: Path) -> Stage:
-    stage = Stage(tmp_path / "state.db")
+async def stage(tmp_path: Path) -> SwitchRig:
+    stage = SwitchRig(tmp_path / "state.db")
     await stage.adopt()
     return stage
 
 
-async def stored(stage: Stage) -> PoolState:
+async def stored(stage: SwitchRig) -> PoolState:
     process = stage.process()
     try:
         return (await process.store.pools())["linux"]
@@ -49,7 +49,7 @@ async def stored(stage: Stage) -> PoolState:
         await process.store.close()
 
 
-async def test_target_opens_before_the_source_closes(stage: Stage) -> None:
+async def test_target_opens_before_the_source_closes(stage: SwitchRig) -> None:
     await begin(stage)
     intent = await settle(stage)
     assert intent.outcome is Outcome.DONE
@@ -62,20 +62,20 @@ async def test_target_opens_before_the_source_closes(stage: Stage) -> None:
 
 async def test_fence_first_closes_the_source_before_the_target_opens(tmp_path: Path) -> None:
     fenced = pool(policy=Policy(mode=Mode.AUTO, order=Order.FENCE_FIRST))
-    stage = Stage(tmp_path / "state.db", Scene(pools=(fenced,)).fail())
+    stage = SwitchRig(tmp_path / "state.db", Scene(pools=(fenced,)).fail())
     await stage.adopt()
     await begin(stage)
     assert (await settle(stage)).outcome is Outcome.DONE
     assert [ref for ref, _, _ in stage.groups.landed] == [SOURCE, TARGET]
 
 
-async def test_a_planned_switch_parks_its_source_and_does_not_fence_it(stage: Stage) -> None:
+async def test_a_planned_switch_parks_its_source_and_does_not_fence_it(stage: SwitchRig) -> None:
     await begin(stage, PLANNED)
     await settle(stage)
     assert (await stored(stage)).fenced == frozenset()
 
 
-async def test_switch_ends_incomplete_if_no_job_starts_on_the_target(stage: Stage) -> None:
+async def test_switch_ends_incomplete_if_no_job_starts_on_the_target(stage: SwitchRig) -> None:
     await begin(stage)
     process = stage.process()
     (intent,) = await process.store.running()
@@ -88,7 +88,7 @@ async def test_switch_ends_incomplete_if_no_job_starts_on_the_target(stage: Stag
     await process.store.close()
 
 
-async def test_daemon_downtime_does_not_count_towards_the_verification_timeout(stage: Stage) -> None:
+async def test_daemon_downtime_does_not_count_towards_the_verification_timeout(stage: SwitchRig) -> None:
     await begin(stage)
     process = stage.process()
     (intent,) = await process.store.running()
@@ -103,7 +103,7 @@ async def test_daemon_downtime_does_not_count_towards_the_verification_timeout(s
 
 @pytest.mark.parametrize(("started", "proves"), [(NOW - 1, False), (NOW, True), (NOW + 1, True)])
 async def test_job_verifies_the_target_from_the_second_in_which_its_gate_opened(
-    stage: Stage, started: float, proves: bool
+    stage: SwitchRig, started: float, proves: bool
 ) -> None:
     """GitHub's ``started_at`` has whole seconds; the gate opens in the middle of one."""
     await begin(stage)
@@ -115,15 +115,15 @@ async def test_job_verifies_the_target_from_the_second_in_which_its_gate_opened(
     await process.store.close()
 
 
-async def live(stage: Stage, process: Process) -> None:
+async def live(stage: SwitchRig, process: Process) -> None:
     intent = await process.starter.begin(await stage.wanted(process), AUTOMATIC)
     await stage.carry_on(process, intent, stage.assessment(job_at=NOW + 1_000))
 
 
 async def number_of_calls(path: Path) -> int:
-    stage = Stage(path)
+    stage = SwitchRig(path)
     await stage.adopt()
-    fuse = Fuse()
+    fuse = CrashTrigger()
     process = stage.process(fuse)
     await live(stage, process)
     await process.store.close()
@@ -134,9 +134,9 @@ async def test_next_process_completes_the_switch_after_a_crash_at_any_point(tmp_
     calls = await number_of_calls(tmp_path / "count.db")
     assert calls > 15
     for at in range(1, calls + 1):
-        stage = Stage(tmp_path / f"{at}.db")
+        stage = SwitchRig(tmp_path / f"{at}.db")
         await stage.adopt()
-        process = stage.process(Fuse(at))
+        process = stage.process(CrashTrigger(at))
         with pytest.raises(Killed):
             await live(stage, process)
         await process.store.close()
@@ -145,7 +145,7 @@ async def test_next_process_completes_the_switch_after_a_crash_at_any_point(tmp_
         assert_safe(stage)
 
 
-async def resume(stage: Stage) -> None:
+async def resume(stage: SwitchRig) -> None:
     """Act as the next process: continue the switch, or begin it if it had not begun."""
     process = stage.process()
     state = (await process.store.pools())["linux"]
@@ -163,17 +163,17 @@ async def resume(stage: Stage) -> None:
     assert [entry.what for entry in ended] == ["failover done"]
 
 
-def assert_safe(stage: Stage) -> None:
+def assert_safe(stage: SwitchRig) -> None:
     """Assert that after every applied write one gate is open, and no repository lost its access."""
     for _, _, images in stage.groups.landed:
-        after = Stage(stage.path)
+        after = SwitchRig(stage.path)
         after.groups.images = dict(images)
         assert GateState.OPEN in {after.groups.state(SOURCE), after.groups.state(TARGET)}
         assert all(CANARY in item.repositories for item in images.values())
 
 
 @pytest.mark.parametrize("error", [Unauthorised("403"), Permanent("422"), Refused("gate-unknown", "gone")])
-async def test_a_target_that_can_not_be_opened_is_rolled_back(stage: Stage, error: Exception) -> None:
+async def test_a_target_that_can_not_be_opened_is_rolled_back(stage: SwitchRig, error: Exception) -> None:
     stage.groups.refuse["arc-us"] = error  # type: ignore[assignment]
     await begin(stage)
     intent = await settle(stage)
@@ -185,7 +185,7 @@ async def test_a_target_that_can_not_be_opened_is_rolled_back(stage: Stage, erro
     assert (state.epoch, state.open, state.fenced, state.phase) == (2, (EU,), frozenset(), Phase.STABLE)
 
 
-async def test_source_that_cannot_be_closed_needs_an_operator_and_is_retried(stage: Stage) -> None:
+async def test_source_that_cannot_be_closed_needs_an_operator_and_is_retried(stage: SwitchRig) -> None:
     stage.groups.refuse["arc-eu"] = Permanent("422 validation failed")
     await begin(stage)
     intent = await settle(stage)
@@ -197,7 +197,7 @@ async def test_source_that_cannot_be_closed_needs_an_operator_and_is_retried(sta
 
 
 @pytest.mark.parametrize("error", [Transient("503", retry_after=25.0), Unreachable("timeout")])
-async def test_transient_errors_are_retried(stage: Stage, error: Transient) -> None:
+async def test_transient_errors_are_retried(stage: SwitchRig, error: Transient) -> None:
     stage.groups.refuse["arc-us"] = error
     await begin(stage)
     intent = await settle(stage)
@@ -206,7 +206,7 @@ async def test_transient_errors_are_retried(stage: Stage, error: Transient) -> N
     assert (await settle(stage)).outcome is Outcome.DONE
 
 
-async def test_retry_after_is_honoured(stage: Stage) -> None:
+async def test_retry_after_is_honoured(stage: SwitchRig) -> None:
     stage.groups.refuse["arc-us"] = Transient("429", retry_after=60.0)
     await begin(stage)
     process = stage.process()
@@ -222,14 +222,14 @@ async def test_retry_after_is_honoured(stage: Stage) -> None:
     await process.store.close()
 
 
-async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: Stage) -> None:
+async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: SwitchRig) -> None:
     await begin(stage)
     stage.lease.seconds = stage.fleet.timing.request_timeout
     assert (await settle(stage)).running
     assert stage.groups.landed == []
 
 
-async def test_former_leader_overwrites_nothing(stage: Stage) -> None:
+async def test_former_leader_overwrites_nothing(stage: SwitchRig) -> None:
     """The leader stalled between its read and its write; meanwhile a user rolled the switch back on the new leader."""
     await begin(stage)
     asleep, awake = stage.process(), stage.process()
@@ -253,7 +253,7 @@ async def test_former_leader_overwrites_nothing(stage: Stage) -> None:
     await awake.store.close()
 
 
-async def test_an_older_epoch_sends_nothing(stage: Stage) -> None:
+async def test_an_older_epoch_sends_nothing(stage: SwitchRig) -> None:
     await begin(stage)
     process = stage.process()
     state = (await process.store.pools())["linux"]
@@ -263,7 +263,7 @@ async def test_an_older_epoch_sends_nothing(stage: Stage) -> None:
     assert (stage.groups.landed, (await stored(stage)).intent) == ([], "")
 
 
-async def test_two_switches_of_one_pool_conflict(stage: Stage) -> None:
+async def test_two_switches_of_one_pool_conflict(stage: SwitchRig) -> None:
     process = stage.process()
     wanted = await stage.wanted(process)
     await process.starter.begin(wanted, AUTOMATIC)
@@ -274,7 +274,7 @@ async def test_two_switches_of_one_pool_conflict(stage: Stage) -> None:
 
 async def test_pause_stops_an_automatic_switch_but_not_an_operators(tmp_path: Path) -> None:
     for cause, landed in ((AUTOMATIC, 0), (PLANNED, 2)):
-        other = Stage(tmp_path / f"{cause.by}.db")
+        other = SwitchRig(tmp_path / f"{cause.by}.db")
         await other.adopt()
         await begin(other, cause)
         process = other.process()
@@ -284,21 +284,21 @@ async def test_pause_stops_an_automatic_switch_but_not_an_operators(tmp_path: Pa
         assert len(other.groups.landed) == landed
 
 
-async def test_quiet_start_holds_a_resumed_automatic_switch(stage: Stage) -> None:
+async def test_quiet_start_holds_a_resumed_automatic_switch(stage: SwitchRig) -> None:
     await begin(stage)
     stage.scene.quiet_until = NOW + 1e6
     assert (await settle(stage)).running
     assert stage.groups.landed == []
 
 
-async def test_switch_rolls_back_if_the_target_is_lost_before_it_opens(stage: Stage) -> None:
+async def test_switch_rolls_back_if_the_target_is_lost_before_it_opens(stage: SwitchRig) -> None:
     await begin(stage)
     stage.scene.ready[f"linux@{US}"] = False
     assert (await settle(stage)).outcome is Outcome.ROLLED_BACK
     assert stage.groups.landed == []
 
 
-async def test_switch_waits_for_a_target_whose_readiness_is_unknown(stage: Stage) -> None:
+async def test_switch_waits_for_a_target_whose_readiness_is_unknown(stage: SwitchRig) -> None:
     await begin(stage)
     stage.scene.ready[f"linux@{US}"] = None
     assert (await settle(stage)).running
@@ -311,7 +311,7 @@ async def test_switch_waits_for_a_target_whose_readiness_is_unknown(stage: Stage
     ("started", "outcome"), [(NOW + 5, Outcome.ROLLED_BACK), (NOW - 5, Outcome.DONE), (None, Outcome.DONE)]
 )
 async def test_switch_rolls_back_only_if_the_source_starts_jobs_again(
-    stage: Stage, started: float | None, outcome: Outcome
+    stage: SwitchRig, started: float | None, outcome: Outcome
 ) -> None:
     await begin(stage)
     stage.scene.put(verdict(SubjectKind.MEMBER, f"linux@{EU}", Health.HEALTHY))
@@ -325,7 +325,7 @@ async def test_switch_rolls_back_only_if_the_source_starts_jobs_again(
     assert bool(stage.groups.landed) is (outcome is Outcome.DONE)
 
 
-async def test_an_administrators_edit_between_read_and_write_is_kept(stage: Stage) -> None:
+async def test_an_administrators_edit_between_read_and_write_is_kept(stage: SwitchRig) -> None:
     await begin(stage)
     extra = Repository(77, "acme/new")
     before = stage.groups.images[TARGET]
@@ -334,7 +334,7 @@ async def test_an_administrators_edit_between_read_and_write_is_kept(stage: Stag
     assert set(stage.groups.images[TARGET].repositories) == {WEB, API, CANARY, extra}
 
 
-async def test_an_edit_between_the_two_readings_is_kept(stage: Stage) -> None:
+async def test_an_edit_between_the_two_readings_is_kept(stage: SwitchRig) -> None:
     """GitHub has no compare-and-set: the list is read again directly before it is replaced."""
     await begin(stage)
     extra, process = Repository(77, "acme/new"), stage.process()
@@ -355,7 +355,7 @@ async def test_an_edit_between_the_two_readings_is_kept(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("what", ["epoch", "lease"])
-async def test_change_between_two_reads_stops_the_request(stage: Stage, what: str) -> None:
+async def test_change_between_two_reads_stops_the_request(stage: SwitchRig, what: str) -> None:
     """A check at the start alone is made stale by any delay; the last one is made right before the request leaves."""
     await begin(stage)
     process = stage.process()
@@ -379,7 +379,7 @@ async def test_change_between_two_reads_stops_the_request(stage: Stage, what: st
 
 
 async def test_visibility_all_is_transferred_to_the_target(tmp_path: Path) -> None:
-    stage = Stage(tmp_path / "state.db")
+    stage = SwitchRig(tmp_path / "state.db")
     stage.groups.images[SOURCE] = image(SOURCE, visibility=Visibility.ALL)
     await stage.adopt()
     await begin(stage)
@@ -389,14 +389,14 @@ async def test_visibility_all_is_transferred_to_the_target(tmp_path: Path) -> No
 
 
 async def test_switch_without_repositories_to_serve_is_refused(tmp_path: Path) -> None:
-    stage = Stage(tmp_path / "state.db")
+    stage = SwitchRig(tmp_path / "state.db")
     stage.groups.images[SOURCE] = image(SOURCE, CANARY)
     await stage.adopt()
     with pytest.raises(Refused, match="nothing to move"):
         await begin(stage)
 
 
-async def test_dry_run_sends_nothing_and_shows_the_requests(stage: Stage) -> None:
+async def test_dry_run_sends_nothing_and_shows_the_requests(stage: SwitchRig) -> None:
     process = stage.process()
     rehearsal = await process.starter.rehearse(await stage.wanted(process), PLANNED)
     await process.store.close()
@@ -415,7 +415,9 @@ async def test_concurrent_switches_advance_without_stale_writes(
 ) -> None:
     gates = {ref: image(ref, WEB, CANARY) for ref in (SOURCE, GPU_SOURCE)}
     gates |= {ref: image(ref, CANARY) for ref in (TARGET, GPU_TARGET)}
-    stage = Stage(tmp_path / "state.db", Scene(pools=(pool(), pool("gpu", groups=("gpu-eu", "gpu-us")))), Groups(gates))
+    stage = SwitchRig(
+        tmp_path / "state.db", Scene(pools=(pool(), pool("gpu", groups=("gpu-eu", "gpu-us")))), Groups(gates)
+    )
     await stage.adopt()
     process = stage.process()
     pools = stage.fleet.pools

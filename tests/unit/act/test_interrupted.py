@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.act.courses import CASES, carry, jobs, prepared, seen, serving, shut, stopped_in
-from support.act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Stage, image
+from support.act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, SwitchRig, image
 from support.decide.scene import EU, US, pool, verdict
 
 from monitor.act.plan import Cause
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.anyio
 A_DAY = 86_400.0
 
 
-async def half_done(path: Path, cause: Cause) -> tuple[Stage, Intent]:
+async def half_done(path: Path, cause: Cause) -> tuple[SwitchRig, Intent]:
     """A switch whose process exits after the target is opened and before the source is closed."""
     stage = await prepared(CASES["switchover"], path / "state.db")
     process = stage.process()
@@ -28,7 +28,7 @@ async def half_done(path: Path, cause: Cause) -> tuple[Stage, Intent]:
     return stage, intent
 
 
-async def started_again(stage: Stage) -> tuple[Intent, PoolState, int]:
+async def started_again(stage: SwitchRig) -> tuple[Intent, PoolState, int]:
     """Resume in a new process. Return the switch, the pool, and the number of requests sent."""
     before = len(stage.groups.landed)
     process = stage.process()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.act.courses import CASES, carry, cause, prepared, seen, serving, shut, stopped_in, to_us
-from support.act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, Stage, image
+from support.act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, SwitchRig, image
 from support.decide.scene import EU
 
 from monitor.act.transitions import MAX_AGAIN
@@ -16,7 +16,7 @@ from monitor.model.switch import Intent, Outcome, Pause, Phase, SwitchKind
 pytestmark = pytest.mark.anyio
 
 
-async def step(stage: Stage, intent: Intent, *, proven: bool = False) -> Intent:
+async def step(stage: SwitchRig, intent: Intent, *, proven: bool = False) -> Intent:
     """Advance one step in a newly started process."""
     stage.clock.advance(60)
     process = stage.process()
@@ -84,7 +84,7 @@ async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Pat
     assert (ended.outcome, "closed acme/arc-us again" in ended.note) == (Outcome.INCOMPLETE, True)
 
 
-async def drained(stage: Stage, *, force: bool) -> Intent:
+async def drained(stage: SwitchRig, *, force: bool) -> Intent:
     """Drain eu-west after a user has closed us-east, which was also active."""
     process = stage.process()
     situation = replace(stage.scene.with_states(), pools=await process.store.pools())

@@ -4,7 +4,7 @@ import json
 from dataclasses import replace
 
 import pytest
-from support.act.stage import API, AUTOMATIC, CANARY, SOURCE, TARGET, WEB, Fuse, Killed, Stage, image
+from support.act.stage import API, AUTOMATIC, CANARY, SOURCE, TARGET, WEB, CrashTrigger, Killed, SwitchRig, image
 from support.decide.scene import EU, US, Scene, pool
 
 from monitor.act.command_plans import CycleResult
@@ -30,7 +30,7 @@ NEW = Repository(3, "acme/new")
 
 @pytest.fixture
 async def stage(tmp_path):
-    stage = Stage(tmp_path / "state.db", Scene().flow(HOME, Service.SERVING).flow(STANDBY, Service.SERVING))
+    stage = SwitchRig(tmp_path / "state.db", Scene().flow(HOME, Service.SERVING).flow(STANDBY, Service.SERVING))
     await stage.adopt()
     return stage
 
@@ -96,11 +96,11 @@ async def test_each_step_takes_one_write_and_the_gates_end_as_they_began(stage):
 @pytest.mark.parametrize("done", range(len(COURSE)), ids=COURSE)
 async def test_step_is_finished_after_a_crash_at_any_point(tmp_path, done):
     for call in range(1, 100):
-        stage = Stage(tmp_path / "state.db", Scene().flow(HOME, Service.SERVING).flow(STANDBY, Service.SERVING))
+        stage = SwitchRig(tmp_path / "state.db", Scene().flow(HOME, Service.SERVING).flow(STANDBY, Service.SERVING))
         await stage.adopt()
         for routine in COURSE[:done]:
             await carry_out(stage, routine)
-        before, doomed = await roles(stage), stage.process(Fuse(call))
+        before, doomed = await roles(stage), stage.process(CrashTrigger(call))
         try:
             await stage.carry_on(doomed, await begin(stage, doomed, COURSE[done]), stage.assessment())
         except Killed:
@@ -217,7 +217,7 @@ async def test_member_of_an_active_active_pool_that_was_drained_while_shed_reope
     scene = Scene(
         (pool(policy=Policy(mode=Mode.AUTO, serve=Serve.ALL)),), states={"linux": PoolState("linux", 0, (EU, US))}
     )
-    stage = Stage(tmp_path / "state.db", scene.flow(STANDBY, Service.SERVING))
+    stage = SwitchRig(tmp_path / "state.db", scene.flow(STANDBY, Service.SERVING))
     stage.groups.images[TARGET] = image(TARGET, WEB, API, CANARY)
     await stage.adopt()
     await carry_out(stage, Routine.SHED)

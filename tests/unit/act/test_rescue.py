@@ -4,7 +4,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 import pytest
-from support.act.stage import Killed, Process, Stage
+from support.act.stage import Killed, Process, SwitchRig
 from support.decide.scene import NOW
 
 from monitor.act.gate_writer import Guard
@@ -68,7 +68,7 @@ class Runs:
         return "req-1"
 
 
-async def begun(stage: Stage, github: Runs) -> Request:
+async def begun(stage: SwitchRig, github: Runs) -> Request:
     process = stage.process()
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {"rescue": "true", AUTOMATIC: "s-1"})
     await process.store.submit(request)
@@ -78,12 +78,12 @@ async def begun(stage: Stage, github: Runs) -> Request:
     return request
 
 
-def rescue(stage: Stage, process: Process, github: Runs) -> Rescue:
+def rescue(stage: SwitchRig, process: Process, github: Runs) -> Rescue:
     guard = Guard(stage.fleet, process.store, stage.lease, lambda: stage.stopped)
     return Rescue(process.store, github, guard, stage.clock, MAX_AGE)  # type: ignore[arg-type]  # it finds no jobs
 
 
-async def turn(stage: Stage, github: Runs) -> Request:
+async def turn(stage: SwitchRig, github: Runs) -> Request:
     """Run one cycle in a newly started process, which knows only what is in the store."""
     stage.clock.advance(5)
     process = stage.process()
@@ -95,7 +95,7 @@ async def turn(stage: Stage, github: Runs) -> Request:
     return request
 
 
-async def ended(stage: Stage, github: Runs) -> Request:
+async def ended(stage: SwitchRig, github: Runs) -> Request:
     for _ in range(4):
         await turn(stage, github)
         stage.clock.advance(FIRST_WAIT / 2)
@@ -119,7 +119,7 @@ FATES: dict[str, dict[str, tuple[BaseException, bool]]] = {
 
 @pytest.mark.parametrize("name", FATES)
 async def test_cancelled_run_is_re_run_once(name: str, tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, dict(FATES[name]))
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, dict(FATES[name]))
     await begun(stage, github)
     try:
         request = await ended(stage, github)
@@ -135,7 +135,7 @@ async def test_cancelled_run_is_re_run_once(name: str, tmp_path: Path) -> None:
 
 async def test_run_that_succeeded_before_its_cancellation_is_not_run_twice(tmp_path: Path) -> None:
     """GitHub answers a cancel at once and carries it out later: a deployment may have ended meanwhile."""
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
     await begun(stage, github)
     await turn(stage, github)
     github.status[7] = "success"
@@ -146,7 +146,7 @@ async def test_run_that_succeeded_before_its_cancellation_is_not_run_twice(tmp_p
 
 async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path: Path) -> None:
     """The run's status doesn't show this: it is queued while any other of its jobs is queued."""
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued", 8: "queued"}, at_work={7})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued", 8: "queued"}, at_work={7})
     await begun(stage, github)
     request = await ended(stage, github)
     assert (request.code, github.sent) == ("incomplete", ["cancel 8", "rerun 8"])
@@ -158,7 +158,7 @@ async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path
 async def test_a_job_that_started_after_an_unanswered_cancel_is_not_cancelled_again(
     tmp_path: Path, *, lands: bool
 ) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, lands)}, stubborn={7})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, lands)}, stubborn={7})
     await begun(stage, github)
     await turn(stage, github)
     github.at_work.add(7)
@@ -169,7 +169,7 @@ async def test_a_job_that_started_after_an_unanswered_cancel_is_not_cancelled_ag
 
 
 async def test_second_request_does_not_repeat_an_unanswered_cancel(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, False)})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, False)})
     second = replace(await begun(stage, github), id="r-2")
     await turn(stage, github)
     second = await rescue(stage, stage.process(), github).go_on(second)
@@ -177,14 +177,14 @@ async def test_second_request_does_not_repeat_an_unanswered_cancel(tmp_path: Pat
 
 
 async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "success"})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "success"})
     await begun(stage, github)
     request = await ended(stage, github)
     assert (request.code, "it had already finished" in request.answer, github.sent) == ("incomplete", True, [])
 
 
 async def test_pending_re_run_expires_after_the_maximum_age_with_the_error_and_a_command(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"rerun": (Permanent("422"), False)})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, {"rerun": (Permanent("422"), False)})
     await begun(stage, github)
     assert owed_runs([await turn(stage, github)])
     stage.clock.advance(MAX_AGE)
@@ -194,7 +194,7 @@ async def test_pending_re_run_expires_after_the_maximum_age_with_the_error_and_a
 
 
 async def test_kill_switch_between_cancel_and_rerun_keeps_the_re_run_pending(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
     github.stubborn = set(github.status)
     await begun(stage, github)
     await turn(stage, github)
@@ -209,7 +209,7 @@ async def test_kill_switch_between_cancel_and_rerun_keeps_the_re_run_pending(tmp
 
 
 async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, newer={7})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "queued"}, newer={7})
     await begun(stage, github)
     request = await ended(stage, github)
     assert (github.sent, "superseded" in request.answer) == (["cancel 7"], True)
@@ -217,7 +217,7 @@ async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_p
 
 
 async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_run(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
     github.stubborn = set(github.status)
     await begun(stage, github)
     request = await turn(stage, github)
@@ -239,7 +239,7 @@ async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_r
     ],
 )
 async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sent, tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: status})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: status})
     arguments = {"rescue": "true", "began": str(NOW), "runs": f'[["acme", "acme/web", 7, "{stored}", "", "acme/web"]]'}
     await stage.process().store.submit(
         Request("r-1", Verb.STRANDED, "ann", NOW, "", arguments, state=RequestState.RUNNING)
@@ -248,7 +248,7 @@ async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sen
 
 
 async def test_cancelled_run_stored_with_the_details_of_an_older_version_is_re_run(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "cancelled"})
+    stage, github = SwitchRig(tmp_path / "state.db"), Runs({7: "cancelled"})
     details = (
         '[{"attempt": 1, "jobs": ["build"], "members": ["linux@eu-west"], "ended": false, "singly": false,'
         ' "examined": true, "sent": true}]'

@@ -7,7 +7,7 @@ from typing import Any
 
 import anyio
 import pytest
-from support.act.stage import Stage
+from support.act.stage import SwitchRig
 from support.decide.scene import NOW
 
 from monitor.act import stranded_jobs
@@ -37,7 +37,7 @@ class Search:
 @pytest.fixture
 def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     """Ask again about one request, as each cycle does."""
-    stage, none = Stage(tmp_path / "state.db"), SimpleNamespace()
+    stage, none = SwitchRig(tmp_path / "state.db"), SimpleNamespace()
     rescue = SimpleNamespace(open_requests=stage.process().store.open_requests)
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {})
 

@@ -4,7 +4,7 @@ import json
 from dataclasses import replace
 
 import pytest
-from support.cli.explain_job import EU, HOSTED, SERVER, TENANT, US, Here
+from support.cli.explain_job import EU, HOSTED, SERVER, TENANT, US, ExplainRig
 from support.cli.site import HOME, arc_monitor, new_site
 
 from monitor.cli.job import Sources, find
@@ -70,7 +70,7 @@ FAULTS = [
     ("fault", "args", "waited", "stage", "expected", "step"), FAULTS, ids=[str(one[:2]) for one in FAULTS]
 )
 async def test_queued_job_is_explained_by_its_cause(fault, args, waited, stage, expected, step, tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     here.world.faults.start(fault, **args)
     here.wait(60)
     job = here.queue()
@@ -84,7 +84,7 @@ async def test_queued_job_is_explained_by_its_cause(fault, args, waited, stage, 
 
 
 async def test_job_that_waits_for_approval_names_the_reviewers(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     place = await here.ask(here.queue(state=JobState.WAITING))
     assert (place.stage, place.stuck) == ("approval", True)
     assert "octocat or team release" in place.step[0]
@@ -92,7 +92,7 @@ async def test_job_that_waits_for_approval_names_the_reviewers(tmp_path):
 
 @pytest.mark.parametrize("origin", [HOSTED, TENANT, SERVER])
 async def test_a_job_that_waits_for_its_concurrency_group_names_the_run_in_it(origin, tmp_path):
-    here = Here(tmp_path, origin)
+    here = ExplainRig(tmp_path, origin)
     here.world.workloads["linux"].stop()
     here.wait(120)
     first = here.queue()
@@ -109,7 +109,7 @@ async def test_a_job_that_waits_for_its_concurrency_group_names_the_run_in_it(or
 
 
 async def test_job_without_a_runner_for_its_labels_is_explained(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     place = await here.ask(here.queue("linx"))
     assert (place.stage, place.stuck) == ("not-served", True)
     assert "'linux'" in place.step[0]
@@ -119,7 +119,7 @@ async def test_job_without_a_runner_for_its_labels_is_explained(tmp_path):
 
 
 async def test_job_without_access_to_the_runner_group_is_explained(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     here.world.github.allow("arc-eu", "api")
     job = here.queue()
     place = await here.ask(job)
@@ -135,7 +135,7 @@ async def test_job_without_access_to_the_runner_group_is_explained(tmp_path):
 
 
 async def test_job_queued_behind_busy_runners_is_not_stuck(tmp_path):
-    here = Here(tmp_path, max_runners=1)
+    here = ExplainRig(tmp_path, max_runners=1)
     for _ in range(3):
         job = here.queue()
     here.wait(20)
@@ -145,7 +145,7 @@ async def test_job_queued_behind_busy_runners_is_not_stuck(tmp_path):
 
 
 async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path):
-    here = Here(tmp_path, layout="active-active")
+    here = ExplainRig(tmp_path, layout="active-active")
     here.world.faults.start("assignment_race", cluster=EU)
     here.world.faults.start("runners_pending", cluster=EU)
     job = here.queue()
@@ -160,7 +160,7 @@ async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path
 
 
 async def test_a_job_that_runs_and_one_that_ended_name_cluster_node_and_image(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     job = here.queue()
     here.wait(30)
     place = await here.ask(job)
@@ -177,7 +177,7 @@ async def test_a_job_that_runs_and_one_that_ended_name_cluster_node_and_image(tm
 
 
 async def test_a_job_whose_runner_is_gone_is_lost(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     job = here.queue()
     here.wait(30)
     here.world.arcs[EU].scale_set("linux").runners[job.runner_name].vanish()
@@ -191,7 +191,7 @@ async def test_a_job_whose_runner_is_gone_is_lost(tmp_path):
 
 
 async def test_a_run_names_the_job_that_waits_and_lists_the_others(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     first = here.queue(name="build")
     here.wait(30)
     test = here.queue("linx", run=first, name="test\x1b[2J")
@@ -204,7 +204,7 @@ async def test_a_run_names_the_job_that_waits_and_lists_the_others(tmp_path):
 
 
 async def test_a_job_on_the_second_page_of_its_run_is_found(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     first = here.queue("x", name="part 0")
     last = [here.queue("x", run=first, name=f"part {number}") for number in range(1, 130)][-1]
     await here.ask(last)
@@ -213,7 +213,7 @@ async def test_a_job_on_the_second_page_of_its_run_is_found(tmp_path):
 
 
 async def test_a_renamed_repository_is_followed(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     job = here.queue("linx")
     old = here.address(job)
     here.world.github.rename_repository(job.repository, "site")
@@ -222,7 +222,7 @@ async def test_a_renamed_repository_is_followed(tmp_path):
 
 
 async def test_data_without_permission_is_unknown(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     job = here.queue()
     here.token.write_text(here.world.github.add_token("ghp_less", {"actions": "read", "metadata": "read"}).value)
     place = await here.ask(job)
@@ -237,7 +237,7 @@ async def test_data_without_permission_is_unknown(tmp_path):
 
 
 async def test_unreachable_cluster_may_have_the_job(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     here.world.faults.start("region_dark", cluster=EU)
     job = here.queue()
     place = await here.ask(job)
@@ -256,13 +256,13 @@ async def test_unreachable_cluster_may_have_the_job(tmp_path):
 
 
 async def test_a_cluster_under_two_names_is_listed_once(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     place = await here.ask(here.queue(), EU, "eu-admin", US, reach={"eu-admin": EU})
     assert [one.cluster for one in place.options] == [EU, US]
 
 
 async def test_a_cluster_that_may_not_be_read_proves_nothing(tmp_path):
-    here = Here(tmp_path)
+    here = ExplainRig(tmp_path)
     here.world.faults.start("api_unauthorised", cluster=EU)
     place = await here.ask(here.queue())
     assert (place.stage, place.stuck) == ("queued", False), "it is new, and similar jobs start"

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from support.cli.site import AWAY, HOME, UNHURRIED, new_site
+from support.cli.site import AWAY, HOME, LONG_TIMEOUTS, new_site
 from support.samples.changes import switching
 
 from monitor.cli.options import Exit
@@ -49,7 +49,7 @@ async def publish(path):
 
 
 def test_commands_that_only_read_run(tmp_path, served):
-    with new_site(tmp_path, served, timing=UNHURRIED) as site:
+    with new_site(tmp_path, served, timing=LONG_TIMEOUTS) as site:
         asyncio.run(publish(str(site.store)))
         config = ("--config", str(site.config))
         answers = run(

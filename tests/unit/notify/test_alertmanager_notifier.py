@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from support import samples
-from support.alerting.receivers import NOW, Peer, Sender, without_patience
+from support.alerting.receivers import NOW, Peer, Sender, without_confirm_delay
 
 from monitor.model.settings import AlertmanagerAccess
 from monitor.model.status import Delivery, Status
@@ -114,7 +114,7 @@ async def test_alerts_that_are_refused_do_not_hold_up_the_rest() -> None:
     sent = notifier(peer)
     await send(sent, samples.conflict(), NOW)
     peer.status = 200
-    await send(sent, without_patience(samples.github_down(NOW + 1.0)), NOW + 1.0)
+    await send(sent, without_confirm_delay(samples.github_down(NOW + 1.0)), NOW + 1.0)
     assert {alert["labels"]["alertname"] for alert in peer.received} == {
         "ArcMonitorGitHubUnwell",
         "ArcMonitorSessionConflict",
@@ -226,9 +226,9 @@ async def test_inhibiting_alert_outlasts_the_alerts_it_inhibits() -> None:
     def ends() -> list[float]:
         return [instant(alert["endsAt"]) for alert in peer.received]
 
-    await send(sent, without_patience(samples.github_down(NOW)), NOW)
+    await send(sent, without_confirm_delay(samples.github_down(NOW)), NOW)
     await send(sent, samples.all_healthy(NOW + 5.0), NOW + 5.0)
-    await send(sent, without_patience(samples.github_down(NOW + 10.0)), NOW + 10.0)
+    await send(sent, without_confirm_delay(samples.github_down(NOW + 10.0)), NOW + 10.0)
     await send(sent, samples.all_healthy(NOW + 9.0 + clear_after), NOW + 9.0 + clear_after)
     assert ends()[-1] > NOW + 10.0 + clear_after
     await send(sent, samples.all_healthy(NOW + 10.0 + clear_after), NOW + 10.0 + clear_after)

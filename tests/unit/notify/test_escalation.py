@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from support import samples
 from support.alerting.receivers import NOW
-from support.e2e.paged import RECEIVER, Paged
+from support.e2e.paged import RECEIVER, PagerRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.model.request import Request, Verb
@@ -55,7 +55,7 @@ def test_incident_escalates_only_when_it_gets_worse(name: str) -> None:
     assert numbers == list(range(1, expected + 1))
 
 
-class WithPagerDuty(Paged):
+class WithPagerDuty(PagerRig):
     severity = "page"
 
     def document(self) -> Any:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 from support import samples
-from support.alerting.receivers import NOW, Peer, at_once, without_patience
+from support.alerting.receivers import NOW, Peer, without_confirm_delay, without_grouping_delay
 from support.clock import FakeClock
 from support.paths import ROOT
 
@@ -135,10 +135,10 @@ async def test_alertmanager_gets_all_alerts_and_a_webhook_the_unexplained() -> N
     notifications = Notifications(settings, lambda url, _: peer if "alertmanager" in url else hook, a_store())
 
     async def cycle(status: Status) -> None:
-        await notifications.notify(at_once(status))
+        await notifications.notify(without_grouping_delay(status))
         await notifications.settle()
 
-    github = without_patience(samples.github_down(NOW))
+    github = without_confirm_delay(samples.github_down(NOW))
     failed = samples.conflict(NOW)
     verdicts = {
         subject: next((one for one in (failed.assessment.verdicts[subject], verdict) if one.findings), verdict)

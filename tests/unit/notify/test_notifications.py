@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from support import samples
-from support.alerting.receivers import NOW, Peer, at_once, without_patience
+from support.alerting.receivers import NOW, Peer, without_confirm_delay, without_grouping_delay
 from support.clock import FakeClock
 from support.web.fleets import small
 
@@ -63,7 +63,7 @@ def installation(tmp_path: Path) -> Installation:
 
 async def notify(process: Notifications, *cycles: Status) -> None:
     for status in cycles:
-        await process.notify(at_once(status))
+        await process.notify(without_grouping_delay(status))
         await process.settle()
 
 
@@ -82,7 +82,7 @@ async def test_a_follower_sends_no_alerts(installation: Installation) -> None:
 
 
 async def test_follower_without_data_sends_a_ticket_that_inhibits_nothing(installation: Installation) -> None:
-    await notify(installation.process(), following(without_patience(samples.blind())))
+    await notify(installation.process(), following(without_confirm_delay(samples.blind())))
     assert installation.pushed == [("ArcMonitorFollowerBlind", "ticket")]
     assert installation.incidents == []
 
@@ -94,7 +94,7 @@ async def test_without_a_leader_every_replica_sends_alerts(installation: Install
 
 
 async def test_replica_without_data_or_leader_inhibits_nothing(installation: Installation) -> None:
-    await notify(installation.process(), unled(without_patience(samples.blind())))
+    await notify(installation.process(), unled(without_confirm_delay(samples.blind())))
     assert installation.pushed == [("ArcMonitorFollowerBlind", "ticket")]
 
 

@@ -11,7 +11,7 @@ import structlog
 from hypothesis import given
 from hypothesis import strategies as st
 from support import samples
-from support.alerting.receivers import NOW, Peer, Sender, without_patience
+from support.alerting.receivers import NOW, Peer, Sender, without_confirm_delay
 from support.samples.failures import failed
 
 from monitor.model.errors import Transient
@@ -149,7 +149,7 @@ async def test_a_refusal_does_not_hold_up_the_rest(kind: Kind, tmp_path: Path) -
     sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
     await sender.cycle(samples.conflict(NOW))
     peer.status = 200
-    await sender.cycle(without_patience(samples.github_down(NOW + 5.0)))
+    await sender.cycle(without_confirm_delay(samples.github_down(NOW + 5.0)))
     assert "on" in states(kind, peer)
 
 

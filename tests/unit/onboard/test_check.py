@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 import pytest
 import yaml
-from support.cli.site import AWAY, HOME, CommandResult, Served, Site, new_site, poll
+from support.cli.site import AWAY, HOME, CommandResult, ServedWorld, Site, new_site, poll
 
 from monitor.cli.options import Exit
 from monitor.model.settings import ClusterAccess
@@ -23,7 +23,7 @@ Key = tuple[str, str]
 
 
 @pytest.fixture
-def site(tmp_path: Path, served: Served) -> Iterator[Site]:
+def site(tmp_path: Path, served: ServedWorld) -> Iterator[Site]:
     with new_site(tmp_path, served) as made:
         # Long enough to avoid advice about this configuration; nothing here waits for it.
         made.document["timing"] |= {"poll": "5s", "cycle": "1s", "freshness": "15s", "quiet_start": "30s"}
@@ -68,7 +68,7 @@ def bad(rows: dict[Key, dict[str, Any]]) -> dict[Key, str]:
     return {key: row["result"] for key, row in rows.items() if row["result"] != "pass"}
 
 
-def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: Check) -> None:
+def test_healthy_setup_passes_without_writes(site: Site, served: ServedWorld, check: Check) -> None:
     site.document["github"]["acme"]["actions_service"] = True
     landed = served.do(lambda world: len(world.github.landed))
     code, rows = check()
@@ -96,7 +96,7 @@ def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: 
 
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
-    site: Site, served: Served, check: Check
+    site: Site, served: ServedWorld, check: Check
 ) -> None:
     pinned = "on: push\njobs:\n  build:\n    runs-on: {group: GROUP, labels: [linux]}\n    steps: []\n"
     group = site.document["pools"]["linux"]["members"][0]["runner_group"]
@@ -112,7 +112,7 @@ def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
 
 
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
-def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, served: Served, check: Check) -> None:
+def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, served: ServedWorld, check: Check) -> None:
     name = site.document["github"]["acme"]["sentinel_repositories"][0]
 
     def rename(old: str, new: str) -> None:
@@ -146,7 +146,7 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
 
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 @pytest.mark.parametrize("name", CANARIES)
-def test_canary_workflow_is_checked_but_not_run(site: Site, served: Served, check: Check, name: str) -> None:
+def test_canary_workflow_is_checked_but_not_run(site: Site, served: ServedWorld, check: Check, name: str) -> None:
     text, disabled, results, expected = CANARIES[name]
     repository, full_name = CANARY, f"acme/{CANARY}"
     site.document["pools"]["linux"]["canary_workflow"] = f"{repository}/try.yaml@main"
@@ -248,7 +248,7 @@ def test_unreachable_cluster_does_not_hide_other_rows(breaks: Break, site: Site,
     assert rows["member linux@us-east", "listener"]["result"] == "pass"
 
 
-def test_rejected_credentials_are_not_an_outage(check: Check, served: Served) -> None:
+def test_rejected_credentials_are_not_an_outage(check: Check, served: ServedWorld) -> None:
     with served.fault("api_unauthorised", cluster=HOME):
         _, rows = check()
     assert "401" in rows[f"cluster {HOME}", "reachable"]["text"]

@@ -11,7 +11,7 @@ from support.onboard.check_facts import (
     KINDS,
     NOW,
     PASSED,
-    Found,
+    FactsBuilder,
     bad,
     denied,
     groups,
@@ -38,7 +38,7 @@ def test_labels_that_a_standby_or_github_lacks_are_reported(
     known: tuple[str, ...], row: tuple[str, Result], expected: str
 ) -> None:
     found = ServiceScaleSet(1, "linux", 2, labels=known)
-    rows = Found(
+    rows = FactsBuilder(
         observed={"east": {"scale_sets": (scale_set("east", labels=("X64",)),)}},
         github={"scale_sets": (ScaleSetReading(group_name("east"), "linux", found),)},
     ).rows()
@@ -49,13 +49,15 @@ def test_labels_that_a_standby_or_github_lacks_are_reported(
 
 def test_read_only_workflow_restrictions_are_reported() -> None:
     fixed = groups(workflow_restrictions_read_only=True)
-    row = next(row for row in Found(github={"groups": fixed}).rows() if row.check == f"group {group_name('east')}")
+    row = next(
+        row for row in FactsBuilder(github={"groups": fixed}).rows() if row.check == f"group {group_name('east')}"
+    )
     assert row.result is Result.PASS
     assert "its workflow restrictions are read-only" in row.text
 
 
 def test_healthy_fleet_passes_every_check() -> None:
-    rows = Found().rows()
+    rows = FactsBuilder().rows()
     assert bad(rows) == []
     assert worst(rows) is Result.PASS
     assert {row.area for row in rows} == {
@@ -261,17 +263,17 @@ def test_empty_store_next_to_a_filled_one_may_have_lost_its_state() -> None:
 
 
 def test_actions_service_is_checked_only_if_enabled() -> None:
-    assert not [row for row in Found().rows() if row.check == "Actions service"]
+    assert not [row for row in FactsBuilder().rows() if row.check == "Actions service"]
     connection = {"url": "https://github.com/acme", "token_env": "T", "sentinel_repositories": ["app"]}
     asked = settings(github={CONNECTION: {**connection, "actions_service": True}})
     for tried, result in ((PASSED, Result.PASS), (Tried(False, "403"), Result.FAIL), (None, Result.UNKNOWN)):
-        rows = Found(settings=asked, connection={"service": tried}).rows()
+        rows = FactsBuilder(settings=asked, connection={"service": tried}).rows()
         assert [row.result for row in rows if row.check == "Actions service"] == [result]
 
 
 def test_dead_cluster_does_not_hide_the_rows_of_the_others() -> None:
     dead = ClusterFacts(settings().clusters["east"], Tried(False, "connection refused"))
-    facts = Found().facts()
+    facts = FactsBuilder().facts()
     rows = preflight(replace(facts, clusters={**facts.clusters, "east": dead}))
     assert {row.result for row in rows if row.area == "cluster east"} == {Result.FAIL, Result.UNKNOWN}
     assert {row.result for row in rows if row.area == "cluster west"} == {Result.PASS}
@@ -292,7 +294,7 @@ def test_dead_cluster_does_not_hide_the_rows_of_the_others() -> None:
 def test_unreachable_github_leaves_only_its_own_rows_unknown_or_failed(
     answer: Answer, cause: UnknownCause, result: Result
 ) -> None:
-    facts = Found().facts()
+    facts = FactsBuilder().facts()
     lost = replace(facts.connections[CONNECTION], observation=failing_github(NOW, answer, cause))
     rows = preflight(replace(facts, connections={CONNECTION: lost}))
     found = {(row.area, row.check): row.result for row in rows}
@@ -302,7 +304,7 @@ def test_unreachable_github_leaves_only_its_own_rows_unknown_or_failed(
 
 
 def test_a_failed_login_names_the_path_of_the_token() -> None:
-    facts = Found().facts()
+    facts = FactsBuilder().facts()
     access = replace(facts.connections[CONNECTION].access, app=None, token_file="/run/github-token")
     refused = failing_github(NOW, Answer.UNKNOWN, UnknownCause.UNAUTHORISED)
     lost = replace(facts.connections[CONNECTION], access=access, observation=refused)
@@ -312,7 +314,7 @@ def test_a_failed_login_names_the_path_of_the_token() -> None:
 
 
 def test_an_unknown_organisation_leads_to_its_address() -> None:
-    facts = Found().facts()
+    facts = FactsBuilder().facts()
     seen = failing_github(NOW, Answer.UNKNOWN, UnknownCause.UNAUTHORISED)
     seen = replace(seen, signal=replace(seen.signal, detail="GET /orgs/acme/actions/runner-groups: 404 Not Found"))
     lost = replace(facts.connections[CONNECTION], observation=seen)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from support.assess.values import APP, SITE, group, group_name
-from support.onboard.check_facts import Found, bad, lone, settings, settings_pool
+from support.onboard.check_facts import FactsBuilder, bad, lone, settings, settings_pool
 
 from monitor.model.fleet import GateStrategy
 from monitor.model.github import RunnerGroup, Variable, Visibility
@@ -24,7 +24,7 @@ def test_open_groups_with_different_repositories_fail() -> None:
 
 
 def test_closed_group_with_only_canaries_passes() -> None:
-    assert bad(Found().rows()) == []
+    assert bad(FactsBuilder().rows()) == []
     pools = {"linux": {**settings_pool(), "serve": "all"}}
     assert lone(settings=settings(pools=pools)).check == "same repositories"
 
@@ -42,14 +42,14 @@ def test_canary_missing_from_a_group_gets_a_warning() -> None:
 
 def test_group_for_all_repositories_passes_with_a_hint_for_terraform() -> None:
     wide = {one.name: replace(one, visibility=Visibility.ALL) for one in (group("east", APP), group("west"))}
-    rows = Found(github={"groups": wide}).rows()
+    rows = FactsBuilder(github={"groups": wide}).rows()
     assert bad(rows) == []
     assert sum("ignore_changes = all" in row.hint for row in rows) == 2
 
 
 class TestPinnedWorkflows:
     def rows(self, **workflows: Any) -> list[Row]:
-        rows = Found(connection={"workflows": WorkflowRequests(**workflows)}).rows()
+        rows = FactsBuilder(connection={"workflows": WorkflowRequests(**workflows)}).rows()
         return [row for row in rows if row.check in {"pinned workflows", "workflow files"}]
 
     def test_workflow_that_names_a_group_is_listed(self) -> None:
@@ -86,7 +86,7 @@ class TestOtherGates:
 
     def rows(self, gate: str, *more_groups: RunnerGroup, github: Mapping[str, Any], **more: Any) -> dict[str, Row]:
         listed = {one.name: one for one in (group("east", APP), group("west", APP), *more_groups)}
-        found = Found(settings=self.changed(gate, **more), github={"groups": listed, **github}).rows()
+        found = FactsBuilder(settings=self.changed(gate, **more), github={"groups": listed, **github}).rows()
         return {row.check: row for row in found if row.area == "pool linux"}
 
     @pytest.mark.parametrize(
@@ -127,6 +127,6 @@ def test_a_last_resort_is_named_with_its_cost_and_how_to_try_it() -> None:
     linux = {"gate": "runs-on-variable", "variable": "RUNNER", "members": members}
     linux |= {"last_resort": "ubuntu-latest", "last_resort_cost": "$0.006 a minute"}
     named = {"variables": {"RUNNER": Variable("RUNNER", "ubuntu-latest")}}
-    rows = {row.check: row for row in Found(settings=settings(pools={"linux": linux}), github=named).rows()}
+    rows = {row.check: row for row in FactsBuilder(settings=settings(pools={"linux": linux}), github=named).rows()}
     assert rows["variable RUNNER"].result is rows["last resort"].result is Result.PASS
     assert "(ubuntu-latest, $0.006 a minute); run a workflow with runs-on: ubuntu-latest" in rows["last resort"].text

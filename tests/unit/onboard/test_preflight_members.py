@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from support.assess.values import controller, counts, group_name, ids, listener, no_runners, pod, scale_set
-from support.onboard.check_facts import NOW, Found, bad, lone, only_sets, settings
+from support.onboard.check_facts import NOW, FactsBuilder, bad, lone, only_sets, settings
 
 from monitor.model.kubernetes import ContainerState, ExitCause, ListenerExit
 from monitor.model.runner_versions import VersionEnd
@@ -81,7 +81,7 @@ def test_row_shows_how_long_github_accepts_the_runner_image(
 ) -> None:
     ends = {"2.400.0": end} if end else {}
     seen = only_sets(scale_set("west", runner_image=image))
-    rows = Found(observed={"west": seen}, connection={"runner_version_ends": ends}).rows()
+    rows = FactsBuilder(observed={"west": seen}, connection={"runner_version_ends": ends}).rows()
     row = next(row for row in rows if (row.area, row.check) == ("member linux@west", "runner version"))
     assert (row.result, words in row.text, image in row.text) == (result, True, True)
 
@@ -90,19 +90,19 @@ def test_registered_runner_gives_the_version_of_its_image() -> None:
     listed = no_runners() | {group_name("west"): replace(counts("west", online=1), versions={"linux-abcde": "2.400.0"})}
     seen = {name: only_sets(scale_set(name, runner_image=f"{IMAGE}:latest")) for name in ("east", "west")}
     ends = {"2.400.0": VersionEnd(runtime_at=NOW - DAY)}
-    rows = bad(Found(observed=seen, github={"runners": listed}, connection={"runner_version_ends": ends}).rows())
+    rows = bad(FactsBuilder(observed=seen, github={"runners": listed}, connection={"runner_version_ends": ends}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [
         (f"member linux@{name}", "runner version", Result.FAIL) for name in seen
     ]
 
 
 def test_warm_runners_behind_an_open_gate_get_no_warning() -> None:
-    assert bad(Found(observed={"east": only_sets(scale_set("east", min_runners=3))}).rows()) == []
+    assert bad(FactsBuilder(observed={"east": only_sets(scale_set("east", min_runners=3))}).rows()) == []
 
 
 def test_a_listener_that_does_not_run_is_named_for_the_cluster_and_for_the_member() -> None:
     dead = replace(pod(listener(scale_set("west"))), state=ContainerState.TERMINATED)
-    rows = bad(Found(observed={"west": {"listener_pods": (dead,)}}).rows())
+    rows = bad(FactsBuilder(observed={"west": {"listener_pods": (dead,)}}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [
         ("cluster west", "listeners", Result.WARN),
         ("member linux@west", "listener", Result.FAIL),
@@ -111,7 +111,7 @@ def test_a_listener_that_does_not_run_is_named_for_the_cluster_and_for_the_membe
 
 def test_controller_namespace_without_listeners_is_reported() -> None:
     changed = settings(clusters={"west": {"region": "west", "kubeconfig": "w", "controller_namespace": "other"}})
-    rows = bad(Found(settings=changed, observed={"west": {"listeners": (), "listener_pods": ()}}).rows())
+    rows = bad(FactsBuilder(settings=changed, observed={"west": {"listeners": (), "listener_pods": ()}}).rows())
     row = next(row for row in rows if row.check == "controller namespace")
     assert "no listeners in namespace other" in row.text
     assert "clusters.west.controller_namespace" in row.hint
@@ -119,7 +119,7 @@ def test_controller_namespace_without_listeners_is_reported() -> None:
 
 def test_same_name_and_group_in_two_clusters_fails() -> None:
     twin = scale_set("east", namespace="copy", scale_set_id=ids("east"))
-    rows = bad(Found(observed={"west": only_sets(scale_set("west"), twin)}).rows())
+    rows = bad(FactsBuilder(observed={"west": only_sets(scale_set("west"), twin)}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [("fleet", "one set, one cluster", Result.FAIL)]
     assert rows[0].text.endswith("is installed twice: arc-runners/linux in east and copy/linux in west")
     assert "deleting either AutoscalingRunnerSet would delete the shared scale set" in rows[0].hint
@@ -127,20 +127,20 @@ def test_same_name_and_group_in_two_clusters_fails() -> None:
 
 def test_one_cluster_under_two_names_is_no_second_installation() -> None:
     same = only_sets(scale_set("east", uid="628db358"))
-    rows = bad(Found(observed={"east": same, "west": same}).rows())
+    rows = bad(FactsBuilder(observed={"east": same, "west": same}).rows())
     assert rows[0].text.startswith("east and west point to the same cluster")
     assert "one set, one cluster" not in {row.check for row in rows}
 
 
 def test_one_id_under_two_names_is_reported() -> None:
-    rows = bad(Found(observed={"west": only_sets(scale_set("west", scale_set_id=ids("east")))}).rows())
+    rows = bad(FactsBuilder(observed={"west": only_sets(scale_set("west", scale_set_id=ids("east")))}).rows())
     assert [(row.area, row.check) for row in rows] == [("fleet", "one set, one cluster")]
     assert f"share GitHub ID {ids('east')}" in rows[0].text
 
 
 def test_controllers_of_two_versions_get_a_warning() -> None:
     newer = {"controllers": (controller(version="0.14.2"),), **only_sets(scale_set("west", version="0.14.2"))}
-    rows = bad(Found(observed={"west": newer}).rows())
+    rows = bad(FactsBuilder(observed={"west": newer}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [("fleet", "ARC versions", Result.WARN)]
 
 
@@ -160,6 +160,6 @@ def test_row_shows_the_time_until_github_deletes_a_scale_set_without_a_listener(
     own = scale_set("west", created_at=NOW - age * DAY)
     exit_info = ListenerExit("gone", NOW - dead_for * DAY, ExitCause.OTHER)
     dead = replace(pod(listener(own)), state=ContainerState.TERMINATED, exits=(exit_info,))
-    rows = bad(Found(observed={"west": only_sets(own, listener_pods=(dead,))}).rows())
+    rows = bad(FactsBuilder(observed={"west": only_sets(own, listener_pods=(dead,))}).rows())
     row = next(row for row in rows if row.check == "listener")
     assert words in row.text

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from rich.console import Console
 from support.decide.scene import fleet, pool
-from support.onboard.check_facts import Found, settings
+from support.onboard.check_facts import FactsBuilder, settings
 
 from monitor.model.fleet import Fleet, Mode, Pace, Policy, Thresholds, Timing
 from monitor.onboard.check import Result, worst
@@ -18,7 +18,7 @@ class TestTimeToASwitch:
     def test_the_worst_case_is_the_sum_of_its_terms(self) -> None:
         found = terms(pool(policy=Policy()), Timing(), Thresholds())
         assert [term.worst for term in found] == [25.0, 180.0, 120.0, 120.0, 5.0, 130.0, 182.0]
-        row = next(row for row in Found().rows() if row.check == "time to a switch")
+        row = next(row for row in FactsBuilder().rows() if row.check == "time to a switch")
         assert row.text.startswith("Usually 4m 14s, at worst 12m. ")
         assert "Leader change, if any (lease + quiet_start): 2m 10s." in row.text
 
@@ -28,12 +28,12 @@ class TestTimeToASwitch:
 
     @pytest.mark.parametrize(("mode", "words"), [("observe", "manual only"), ("propose", "plus the wait for approval")])
     def test_time_to_a_switch_mentions_the_operator_if_the_mode_needs_one(self, mode: str, words: str) -> None:
-        rows = Found(settings=settings(defaults={"mode": mode})).rows()
+        rows = FactsBuilder(settings=settings(defaults={"mode": mode})).rows()
         assert words in next(row for row in rows if row.check == "time to a switch").text
 
     def test_mode_that_never_writes_needs_no_write_permission(self) -> None:
         changed = settings(defaults={"mode": "observe"})
-        rows = Found(settings=changed, connection={"may_write": Tried(False, "403")}).rows()
+        rows = FactsBuilder(settings=changed, connection={"may_write": Tried(False, "403")}).rows()
         assert [row.result for row in rows if row.check == "may write"] == [Result.PASS]
 
 
@@ -67,7 +67,7 @@ class TestTimeToLeaveARegion:
 
 class TestTable:
     def test_every_row_has_its_hint_and_the_table_has_a_summary(self) -> None:
-        rows = Found(connection={"may_write": Tried(False, "\x1b[31mno")}).rows()
+        rows = FactsBuilder(connection={"may_write": Tried(False, "\x1b[31mno")}).rows()
         console = Console(width=110, record=True, file=io.StringIO())
         console.print(table(rows))
         text = console.export_text()
@@ -79,7 +79,7 @@ class TestTable:
         assert text.strip().endswith("0 warnings, 1 failed, 0 unknown")
 
     def test_json_output_matches_the_rows(self) -> None:
-        rows = Found().rows()
+        rows = FactsBuilder().rows()
         document = data(rows, worst(rows))
         assert document["result"] == "pass"
         assert document["counts"] == {"pass": len(rows), "warn": 0, "fail": 0, "unknown": 0}

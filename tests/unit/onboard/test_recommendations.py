@@ -2,7 +2,7 @@
 
 import pytest
 from rich.console import Console
-from support.onboard.check_facts import Found, bad, settings, settings_pool
+from support.onboard.check_facts import FactsBuilder, bad, settings, settings_pool
 
 from monitor.onboard.check.recommendations import recommendation_rows
 from monitor.onboard.check.results import table
@@ -28,7 +28,7 @@ def test_only_settings_with_an_effect_are_recommended(keys, recommended):
 
 
 def test_recommendations_are_shown_by_default_and_are_no_warning():
-    rows = Found().rows()
+    rows = FactsBuilder().rows()
     assert bad(rows) == []
     console = Console(width=200)
     with console.capture() as captured:

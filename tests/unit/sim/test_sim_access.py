@@ -2,7 +2,7 @@
 
 import jwt
 import pytest
-from support.sim.asking import GROUPS, GitHub, pem_pair, read, started
+from support.sim.client import GROUPS, GitHub, pem_pair, read, started
 
 pytestmark = pytest.mark.anyio
 

@@ -1,7 +1,7 @@
 """Several organisations, an enterprise and repositories at one GitHub: who sees what, and where jobs go."""
 
 import pytest
-from support.sim.asking import GROUPS, GitHub, read, started
+from support.sim.client import GROUPS, GitHub, read, started
 
 from monitor.sim.accounts import Account
 from monitor.sim.jobs import JobState

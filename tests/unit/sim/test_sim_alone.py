@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 import jwt
 import pytest
-from support.sim.asking import GitHub, run
+from support.sim.client import GitHub, run
 from support.sim.process import alone, ask
 
 from monitor.sim.build import BadWorld, build, read

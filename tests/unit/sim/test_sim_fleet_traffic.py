@@ -3,7 +3,7 @@
 from statistics import median
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 
 from monitor.sim.build import BadWorld, build, read
 from monitor.sim.timeline import SimClock

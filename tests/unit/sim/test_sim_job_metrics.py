@@ -1,7 +1,7 @@
 """The simulated listener's metrics page, read by Prometheus' own parser."""
 
 from prometheus_client.parser import text_string_to_metric_families
-from support.sim.asking import run, started
+from support.sim.client import run, started
 
 
 def page(world):

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.sim.cluster import Bell

@@ -1,7 +1,7 @@
 """Autoscaled nodes, and faults of nodes and controllers, as Kubernetes shows them."""
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 
 from monitor.sim.nodes import NodesPart
 

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 from support.sim.listeners import CONFLICT_EXCEPTION, NAME, exit_evidence, listener, pods
 
 from monitor.model.kubernetes import LISTENER_SELECTOR

@@ -6,7 +6,7 @@ from typing import Any
 import jwt
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
-from support.sim.asking import GROUPS, GitHub, read, run, started
+from support.sim.client import GROUPS, GitHub, read, run, started
 from support.sim.published import APPLIANCE, HOSTED, MAY_LACK, Witness, description
 
 from monitor.sim.jobs import JobState

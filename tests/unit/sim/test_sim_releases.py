@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 
 from monitor.sim.arc_objects import CHANGES, behaviour
 from monitor.sim.operator import Operator

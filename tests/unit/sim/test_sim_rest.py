@@ -4,7 +4,7 @@ import json
 
 import jwt
 import pytest
-from support.sim.asking import GROUPS, GitHub, pem_pair, read, run, started
+from support.sim.client import GROUPS, GitHub, pem_pair, read, run, started
 
 from monitor.model.errors import Unreachable
 from monitor.sim.middleware import entity_tag

@@ -4,7 +4,7 @@ import json
 from collections import defaultdict
 
 import pytest
-from support.sim.asking import GitHub, run, started
+from support.sim.client import GitHub, run, started
 
 from monitor.sim.jobs import JobState
 from monitor.sim.webhooks import Webhooks

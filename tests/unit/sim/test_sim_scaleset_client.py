@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.sim.asking import pem_pair
 from support.sim.build import folder
+from support.sim.client import pem_pair
 
 from monitor.sim.build import build_world
 from monitor.sim.jobs import JobState

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from support.sim.asking import GROUPS, read
+from support.sim.client import GROUPS, read
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.signal import UnknownCause

@@ -5,7 +5,7 @@ import json
 from typing import Any
 
 import pytest
-from support.sim.asking import GitHub, read, run, started
+from support.sim.client import GitHub, read, run, started
 
 from monitor.sim.server import github_app
 from monitor.sim.world import World

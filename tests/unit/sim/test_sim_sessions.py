@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from support.sim.asking import run, started
+from support.sim.client import run, started
 from support.sim.listeners import CONFLICT_EXCEPTION, NAME, exit_evidence, listener, pods
 
 from monitor.model.kubernetes import listener_names

@@ -1,7 +1,7 @@
 """The simulated status page."""
 
 import pytest
-from support.sim.asking import read, run, started
+from support.sim.client import read, run, started
 
 from monitor.model.errors import Unreachable
 from monitor.sim.server import status_app

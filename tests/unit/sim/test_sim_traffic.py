@@ -4,7 +4,7 @@ import json
 from collections import Counter
 
 import pytest
-from support.sim.asking import GROUPS, GitHub, read, run, started
+from support.sim.client import GROUPS, GitHub, read, run, started
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.signal import UnknownCause

@@ -1,7 +1,7 @@
 """Where the simulated GitHub's lists, routing and cancellations differ from what a client might assume."""
 
 import pytest
-from support.sim.asking import GROUPS, GitHub, run, started
+from support.sim.client import GROUPS, GitHub, run, started
 
 pytestmark = pytest.mark.anyio
 

@@ -1,7 +1,7 @@
 """Workflow runs with dependencies, conditions, approvals and concurrency groups, and faults of their requests."""
 
 import pytest
-from support.sim.asking import GitHub, run, started
+from support.sim.client import GitHub, run, started
 
 from monitor.sim.waits import Waits
 from monitor.sim.workflows import Workflow, WorkflowJob

@@ -4,7 +4,7 @@ from collections import Counter
 from random import Random
 
 import pytest
-from support.sim.asking import GROUPS, GitHub, run, started
+from support.sim.client import GROUPS, GitHub, run, started
 
 from monitor.sim.faults.injector import FaultName
 from monitor.sim.jobs import HELD, JobState

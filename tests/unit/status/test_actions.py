@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from support import samples
-from support.alerting.receivers import NOW, Peer, at_once, without_patience
+from support.alerting.receivers import NOW, Peer, without_confirm_delay, without_grouping_delay
 from support.clock import FakeClock
 from typer.testing import CliRunner
 
@@ -111,7 +111,7 @@ async def sent(folder: Path, status: Status, links: Links | None) -> dict[str, A
     )
     found = lambda url, _: next(peer for name, peer in peers.items() if name in url)  # noqa: E731
     notifications = Notifications(settings, found, SqliteStore.in_memory(FakeClock()), links)
-    await notifications.notify(at_once(without_patience(status)))
+    await notifications.notify(without_grouping_delay(without_confirm_delay(status)))
     await notifications.settle()
     await notifications.close()
     return {name: peer.received for name, peer in peers.items()}

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from support.assess.values import controller, group, ids, listener, pod, scale_set
-from support.onboard.check_facts import NOW, Found, only_sets
+from support.onboard.check_facts import NOW, FactsBuilder, only_sets
 
 from monitor.assess import Memory, assess
 from monitor.model.kubernetes import ContainerState
@@ -82,7 +82,7 @@ FAULTS: dict[str, tuple[dict[str, Any], str, set[Callable[..., Any]]]] = {
 }
 
 
-def answers(found: Found) -> dict[str, list[str]]:
+def answers(found: FactsBuilder) -> dict[str, list[str]]:
     """Return the problem that each output reports."""
     facts = found.facts()
     _, seen = assess(Memory(), facts.snapshot, facts.settings.fleet, {}, NOW)
@@ -92,15 +92,15 @@ def answers(found: Found) -> dict[str, list[str]]:
 @pytest.mark.parametrize("name", FAULTS)
 def test_every_output_describes_the_problem_in_the_same_words(name: str) -> None:
     observed, words, silent = FAULTS[name]
-    reported = answers(Found(observed={CLUSTER: observed}))
+    reported = answers(FactsBuilder(observed={CLUSTER: observed}))
     named = {place for place, texts in reported.items() if any(words in text for text in texts)}
     assert named == {place.__name__ for place in PLACES if place not in silent}, reported
 
 
 def test_missing_runner_group_is_reported_everywhere() -> None:
-    gone = answers(Found(github={"groups": {one.name: one for one in (group("east"),)}}))
+    gone = answers(FactsBuilder(github={"groups": {one.name: one for one in (group("east"),)}}))
     assert {place for place, texts in gone.items() if any("runner group" in text for text in texts)} == set(gone)
 
 
 def test_healthy_fleet_has_no_problem_anywhere() -> None:
-    assert {name: texts for name, texts in answers(Found()).items() if texts} == {}
+    assert {name: texts for name, texts in answers(FactsBuilder()).items() if texts} == {}

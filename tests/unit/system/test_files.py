@@ -5,14 +5,14 @@ import ssl
 from pathlib import Path
 
 import pytest
-from support.web import pair
+from support.web import tls_cert
 
 from monitor.model.errors import Unauthorised
 from monitor.observe.github.auth import TokenFile
 from monitor.system import files
 from monitor.system.files import KillSwitch, read_certificates, read_text
 
-PEM = pair.make()[0].decode()
+PEM = tls_cert.make()[0].decode()
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import JSONResponse, RedirectResponse, Response
 from starlette.routing import Route
-from support.web import pair
+from support.web import tls_cert
 
 from monitor.model.errors import MonitorError, Permanent, Transient, Unreachable
 from monitor.model.signal import UnknownCause
@@ -387,7 +387,7 @@ async def test_an_invalid_token_is_not_shown() -> None:
 
 def authority(folder: Path) -> tuple[ssl.SSLContext, str]:
     """A server's TLS settings with a certificate for 127.0.0.1, and the file of the authority that signed it."""
-    certificate, key = pair.make()
+    certificate, key = tls_cert.make()
     (folder / "ca.pem").write_bytes(certificate)
     (folder / "key.pem").write_bytes(key)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -13,7 +13,7 @@ from support.act.requests import ask, proposed
 from support.act.stage import API, SOURCE, TARGET, WEB
 from support.decide.scene import EU, US
 from support.web import fleets
-from support.web.action_site import Desk
+from support.web.action_site import ActionPageRig
 from support.web.client import publish
 from support.web.phone import HOST, PAGE, Phone
 from support.web.tokens import OTHER, TOKEN, basic
@@ -31,14 +31,14 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.fixture
-async def desk(tmp_path: Path) -> AsyncIterator[Desk]:
+async def desk(tmp_path: Path) -> AsyncIterator[ActionPageRig]:
     stage = await proposed(tmp_path)
     process = stage.process()
-    yield Desk(stage, process)
+    yield ActionPageRig(stage, process)
     await process.store.close()
 
 
-async def test_a_link_shows_the_plan_and_then_acts_in_the_name_that_was_given(desk: Desk) -> None:
+async def test_a_link_shows_the_plan_and_then_acts_in_the_name_that_was_given(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     assert "Your name" in await phone.open(await desk.link())
     plan = await phone.press(by="Ann")
@@ -56,7 +56,7 @@ async def test_a_link_shows_the_plan_and_then_acts_in_the_name_that_was_given(de
     ]
 
 
-async def test_the_plan_is_what_a_dry_run_of_the_command_prints(desk: Desk) -> None:
+async def test_the_plan_is_what_a_dry_run_of_the_command_prints(desk: ActionPageRig) -> None:
     phone, link = Phone(desk.app), await desk.link()
     printed = await ask(desk.stage, Verb.APPROVE, (await desk.process.store.proposals())[0].id, dry_run=True)
     desk.process.store._closed = False
@@ -64,7 +64,7 @@ async def test_the_plan_is_what_a_dry_run_of_the_command_prints(desk: Desk) -> N
     assert " ".join(printed.answer.split()) in await phone.press(by="Ann")
 
 
-async def test_viewing_a_link_changes_nothing_and_does_not_use_it_up(desk: Desk) -> None:
+async def test_viewing_a_link_changes_nothing_and_does_not_use_it_up(desk: ActionPageRig) -> None:
     link = await desk.link()
     scanner = Phone(desk.app, {"User-Agent": "Slackbot-LinkExpanding 1.0"})
     for _ in range(5):
@@ -78,7 +78,7 @@ async def test_viewing_a_link_changes_nothing_and_does_not_use_it_up(desk: Desk)
     assert "Started" in await phone.press()
 
 
-async def test_used_link_names_its_user_and_cannot_be_reused(desk: Desk) -> None:
+async def test_used_link_names_its_user_and_cannot_be_reused(desk: ActionPageRig) -> None:
     link, first, second = await desk.link(), Phone(desk.app), Phone(desk.app)
     for phone, name in ((first, "Ann"), (second, "Bob")):
         await phone.open(link)
@@ -91,7 +91,7 @@ async def test_used_link_names_its_user_and_cannot_be_reused(desk: Desk) -> None
     assert len(desk.stage.groups.landed) == landed
 
 
-async def test_expired_link_does_nothing_and_offers_alternatives(desk: Desk) -> None:
+async def test_expired_link_does_nothing_and_offers_alternatives(desk: ActionPageRig) -> None:
     link, phone, late = await desk.link(), Phone(desk.app), Phone(desk.app)
     await late.open(link)
     await late.press(by="Ann")
@@ -104,7 +104,7 @@ async def test_expired_link_does_nothing_and_offers_alternatives(desk: Desk) -> 
     assert not desk.moved
 
 
-async def test_a_proposal_that_another_operator_approved_names_the_operator(desk: Desk) -> None:
+async def test_a_proposal_that_another_operator_approved_names_the_operator(desk: ActionPageRig) -> None:
     link, phone = await desk.link(), Phone(desk.app)
     await phone.open(link)
     command = Request(
@@ -117,7 +117,7 @@ async def test_a_proposal_that_another_operator_approved_names_the_operator(desk
     assert (phone.answer.status_code, len(await desk.process.store.intents(since=0.0))) == (409, 1)
 
 
-async def test_a_proposal_that_has_expired_can_not_be_approved(desk: Desk) -> None:
+async def test_a_proposal_that_has_expired_can_not_be_approved(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     (proposal,) = await desk.process.store.proposals()
     desk.stage.clock.advance(proposal.expires_at - desk.stage.clock.now())
@@ -126,7 +126,7 @@ async def test_a_proposal_that_has_expired_can_not_be_approved(desk: Desk) -> No
     assert not desk.moved
 
 
-async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(desk: Desk) -> None:
+async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     await phone.press(by="Ann")
@@ -140,7 +140,7 @@ async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(d
     assert WEB in images[TARGET].repositories
 
 
-async def test_missing_leader_is_reported(desk: Desk) -> None:
+async def test_missing_leader_is_reported(desk: ActionPageRig) -> None:
     async def no_leader() -> None:
         """Simulate that no leader runs a cycle."""
 
@@ -158,7 +158,7 @@ async def test_missing_leader_is_reported(desk: Desk) -> None:
     assert "Started" in await desk.ended(phone)
 
 
-async def test_unreachable_store_is_reported(desk: Desk) -> None:
+async def test_unreachable_store_is_reported(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     await phone.press(by="Ann")
@@ -187,7 +187,7 @@ async def test_unreachable_store_is_reported(desk: Desk) -> None:
         ({"Origin": "https://[bad"}, 403),
     ],
 )
-async def test_a_form_of_another_website_is_refused(desk: Desk, headers: dict[str, str], status: int) -> None:
+async def test_a_form_of_another_website_is_refused(desk: ActionPageRig, headers: dict[str, str], status: int) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     async with httpx.AsyncClient(transport=httpx.ASGITransport(desk.app)) as http:
@@ -206,7 +206,7 @@ FORMS: Mapping[str, tuple[dict[str, str], int]] = {
 
 
 @pytest.mark.parametrize("what", FORMS)
-async def test_a_form_that_is_not_complete_does_nothing(desk: Desk, what: str) -> None:
+async def test_a_form_that_is_not_complete_does_nothing(desk: ActionPageRig, what: str) -> None:
     filled, status = FORMS[what]
     phone = Phone(desk.app)
     await phone.open(await desk.link())
@@ -215,7 +215,7 @@ async def test_a_form_that_is_not_complete_does_nothing(desk: Desk, what: str) -
     assert await desk.asked() == []
 
 
-async def test_the_plan_can_not_be_skipped(desk: Desk) -> None:
+async def test_the_plan_can_not_be_skipped(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     text = await phone.press(by="Ann", plan="0" * 32)
@@ -223,7 +223,7 @@ async def test_the_plan_can_not_be_skipped(desk: Desk) -> None:
     assert not desk.moved
 
 
-async def test_links_that_were_not_signed_here_are_refused(desk: Desk) -> None:
+async def test_links_that_were_not_signed_here_are_refused(desk: ActionPageRig) -> None:
     link, phone = await desk.link(), Phone(desk.app)
     foreign = Links(lambda: (OTHER.encode(),), PAGE, desk.stage.clock).sign("failover linux")
     for url in (link[:-1], link.replace("token=", "token=A"), f"{PAGE}/act?token=x", f"{PAGE}/act?token={foreign}"):
@@ -232,7 +232,7 @@ async def test_links_that_were_not_signed_here_are_refused(desk: Desk) -> None:
     assert await desk.asked() == []
 
 
-async def test_link_does_not_bypass_the_host_check(desk: Desk) -> None:
+async def test_link_does_not_bypass_the_host_check(desk: ActionPageRig) -> None:
     link = await desk.link()
     for host, status in (("rebound.example:9630", 421), ("localhost:9630", 200), (HOST, 200)):
         phone = Phone(desk.app, address="127.0.0.1")
@@ -240,7 +240,7 @@ async def test_link_does_not_bypass_the_host_check(desk: Desk) -> None:
         assert phone.answer.status_code == status, host
 
 
-async def test_link_survives_a_rotation_while_its_token_is_still_listed(desk: Desk) -> None:
+async def test_link_survives_a_rotation_while_its_token_is_still_listed(desk: ActionPageRig) -> None:
     link, phone = await desk.link(), Phone(desk.app)
     desk.good = (OTHER.encode(), TOKEN.encode())
     assert "Your name" in await phone.open(link)
@@ -248,7 +248,7 @@ async def test_link_survives_a_rotation_while_its_token_is_still_listed(desk: De
     assert "not valid" in await phone.open(link)
 
 
-async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> None:
+async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: ActionPageRig) -> None:
     status = samples.conflict()
     pause = Pause("linux-x64", "bob", "upgrade", status.at, status.at + 60)
     publish(desk.publisher, replace(status, pauses=(pause,)))
@@ -262,7 +262,7 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
     assert "Nothing to approve" in await operator.open("/act")
 
 
-async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) -> None:
+async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: ActionPageRig) -> None:
     status = samples.half_dead()
     decision = replace(
         status.decisions["linux-x64"],
@@ -275,7 +275,7 @@ async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) ->
     assert "Fix west-1 first: kubectl --context west-1 get pods" in await phone.open("/act")
 
 
-async def test_status_page_links_to_actions_without_scripts(desk: Desk) -> None:
+async def test_status_page_links_to_actions_without_scripts(desk: ActionPageRig) -> None:
     publish(desk.publisher, samples.half_dead())
     desk.stage.clock.advance(samples.NOW - desk.stage.clock.now())
     off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
@@ -301,7 +301,7 @@ def one_switch_for_two_pools(now: float) -> Status:
 QUESTION = "Fail over linux-arm64 and linux-x64 to west-1?"
 
 
-async def test_one_switch_is_one_question_with_its_impact(desk: Desk) -> None:
+async def test_one_switch_is_one_question_with_its_impact(desk: ActionPageRig) -> None:
     status = one_switch_for_two_pools(desk.stage.clock.now())
     publish(desk.publisher, status)
     phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
@@ -314,14 +314,14 @@ async def test_one_switch_is_one_question_with_its_impact(desk: Desk) -> None:
             assert proposal.id not in text
 
 
-async def test_proposed_overflow_is_not_called_a_failover(desk: Desk) -> None:
+async def test_proposed_overflow_is_not_called_a_failover(desk: ActionPageRig) -> None:
     status = fleets.small(desk.stage.clock.now())
     publish(desk.publisher, replace(status, proposals=(replace(status.proposals[0], code=Routine.OVERFLOW),)))
     text = await Phone(desk.app).open(await desk.link(f"approve {status.proposals[0].id}"))
     assert "Open west-1 as overflow for linux-x64?" in text
 
 
-async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: Desk) -> None:
+async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: ActionPageRig) -> None:
     status = one_switch_for_two_pools(desk.stage.clock.now())
     publish(desk.publisher, status)
     phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
@@ -332,7 +332,7 @@ async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: Desk) -> N
     assert "This link has expired" in await phone.open(phone.url)
 
 
-async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: Desk) -> None:
+async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: ActionPageRig) -> None:
     publish(desk.publisher, one_switch_for_two_pools(desk.stage.clock.now()))
     anonymous, operator = Phone(desk.app), Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
     await anonymous.open("/act?proposal=p-arm")
@@ -341,7 +341,7 @@ async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: D
     assert operator.answer.status_code == 410
 
 
-async def test_plan_shows_its_effect_and_folds_the_requests(desk: Desk) -> None:
+async def test_plan_shows_its_effect_and_folds_the_requests(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     await phone.press(by="Ann")
@@ -352,7 +352,7 @@ async def test_plan_shows_its_effect_and_folds_the_requests(desk: Desk) -> None:
     assert phone.answer.text.count("<button") == 1
 
 
-async def test_operator_name_is_escaped_and_truncated(desk: Desk) -> None:
+async def test_operator_name_is_escaped_and_truncated(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     name = '<script>alert("1")</script>\n\x1b[31m' + "x" * LONGEST_NAME
@@ -365,7 +365,7 @@ async def test_operator_name_is_escaped_and_truncated(desk: Desk) -> None:
     assert len(entry.by.removesuffix(VIA_LINK)) == LONGEST_NAME
 
 
-async def test_no_log_line_has_a_link(desk: Desk) -> None:
+async def test_no_log_line_has_a_link(desk: ActionPageRig) -> None:
     link, phone = await desk.link(), Phone(desk.app)
     with capture_logs() as logged:
         await phone.open(link)
@@ -379,7 +379,7 @@ async def test_no_log_line_has_a_link(desk: Desk) -> None:
     assert TOKEN not in str(logged)
 
 
-async def test_number_of_waiting_operators_is_limited(desk: Desk) -> None:
+async def test_number_of_waiting_operators_is_limited(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     desk.actions._waiting = MOST_WAITING
@@ -387,7 +387,7 @@ async def test_number_of_waiting_operators_is_limited(desk: Desk) -> None:
     assert await desk.asked() == []
 
 
-async def test_pages_allow_nothing_but_their_own_form(desk: Desk) -> None:
+async def test_pages_allow_nothing_but_their_own_form(desk: ActionPageRig) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     policy = phone.answer.headers["content-security-policy"]
@@ -401,7 +401,7 @@ async def test_pages_allow_nothing_but_their_own_form(desk: Desk) -> None:
 
 @pytest.mark.parametrize("path", ["/act", "/", "/api/v1/status"])
 @pytest.mark.parametrize("method", ["POST", "PUT", "DELETE"])
-async def test_nothing_else_takes_a_form(desk: Desk, method: str, path: str) -> None:
+async def test_nothing_else_takes_a_form(desk: ActionPageRig, method: str, path: str) -> None:
     off: Starlette = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
     headers = {"Authorization": f"Bearer {TOKEN}"}
     for served in (off, desk.app):
@@ -411,7 +411,7 @@ async def test_nothing_else_takes_a_form(desk: Desk, method: str, path: str) -> 
             assert (answer.status_code, answer.headers["allow"]) == (405, "GET, HEAD")
 
 
-async def test_without_the_setting_there_is_no_such_page(desk: Desk) -> None:
+async def test_without_the_setting_there_is_no_such_page(desk: ActionPageRig) -> None:
     off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
     for served, status, words in ((off, 404, "Read-only"), (desk.app, 503, "available actions")):
         phone = Phone(served, {"Authorization": f"Bearer {TOKEN}"})

@@ -14,7 +14,7 @@ import pytest
 from structlog.testing import capture_logs
 from support import samples
 from support.clock import FakeClock
-from support.web import pair
+from support.web import tls_cert
 from support.web.client import publish
 
 from monitor.model.errors import Permanent
@@ -174,7 +174,7 @@ HELD = {"nothing": b"", "half a request": b"GET /heal", "an event stream": b"GET
 async def test_a_health_check_is_answered_while_others_hold_every_connection(
     tmp_path: Path, sent: bytes, tls: bool
 ) -> None:
-    certificate = pair.write(tmp_path) if tls else None
+    certificate = tls_cert.write(tmp_path) if tls else None
     context = trusting(certificate[0]) if certificate else None
     served = serving(PATIENT, Certificate(*map(str, certificate)) if certificate else None)
     async with served as scene, AsyncExitStack() as stack:
@@ -279,12 +279,12 @@ def trusting(file: Path) -> ssl.SSLContext:
 
 
 async def test_a_renewed_certificate_is_used_from_the_next_connection_on(tmp_path: Path) -> None:
-    files = pair.write(tmp_path)
+    files = tls_cert.write(tmp_path)
     async with serving(PATIENT, Certificate(*map(str, files))) as scene:
         before = trusting(files[0])
         assert await scene.healthy(before)
         _, open_before = await scene.connect(before)
-        pair.write(tmp_path)
+        tls_cert.write(tmp_path)
         assert await scene.healthy(trusting(files[0]))
         with pytest.raises(ssl.SSLCertVerificationError):
             await scene.healthy(before)
@@ -293,22 +293,22 @@ async def test_a_renewed_certificate_is_used_from_the_next_connection_on(tmp_pat
 
 
 async def test_a_certificate_that_does_not_fit_its_key_is_not_used(tmp_path: Path) -> None:
-    files = pair.write(tmp_path)
+    files = tls_cert.write(tmp_path)
     trusted = trusting(files[0])
     async with serving(PATIENT, Certificate(*map(str, files))) as scene:
         with capture_logs() as logged:
-            files[0].write_bytes(pair.make()[0])
+            files[0].write_bytes(tls_cert.make()[0])
             assert await scene.healthy(trusted)
             assert await scene.healthy(trusted)
             files[1].unlink()
             assert await scene.healthy(trusted)
         assert [line["event"] for line in logged] == ["certificate reload failed; keeping the previous certificate"] * 2
-        pair.write(tmp_path)
+        tls_cert.write(tmp_path)
         assert await scene.healthy(trusting(files[0]))
 
 
 async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
-    files = pair.write(tmp_path)
+    files = tls_cert.write(tmp_path)
     async with serving(SOON, Certificate(*map(str, files))) as scene:
         reader, writer = await scene.connect()
         writer.write(b"\x16\x03\x01")
@@ -320,7 +320,7 @@ async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
 
 
 def test_invalid_certificate_gives_a_one_line_error(tmp_path: Path) -> None:
-    files = pair.write(tmp_path)
+    files = tls_cert.write(tmp_path)
     with pytest.raises(Permanent, match=r"can't load certificate .*: No such file or directory; set web\.tls"):
         Certificate(str(tmp_path / "nothing"), str(files[1]))
     files[0].write_text("no PEM")

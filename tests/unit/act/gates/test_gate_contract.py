@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from support.act.gate_bench import BENCHES, EU, US, Bench, access_of_organization, variable_of_repository
+from support.act.gate_bench import BENCHES, EU, US, GateContractRig, access_of_organization, variable_of_repository
 
 from monitor.act.starter import scope_of
 from monitor.model.errors import Refused, Unauthorised
@@ -18,35 +18,35 @@ pytestmark = pytest.mark.anyio
 
 
 @pytest.fixture(params=BENCHES, ids=lambda make: make.__name__)
-def bench(request: pytest.FixtureRequest, tmp_path: Path) -> Bench:
-    make: Callable[[Path], Bench] = request.param
+def bench(request: pytest.FixtureRequest, tmp_path: Path) -> GateContractRig:
+    make: Callable[[Path], GateContractRig] = request.param
     return make(tmp_path)
 
 
-async def test_gate_reads_as_open_or_closed_to_match_its_state(bench: Bench) -> None:
+async def test_gate_reads_as_open_or_closed_to_match_its_state(bench: GateContractRig) -> None:
     assert (await bench.state(EU), await bench.state(US)) == (GateState.OPEN, GateState.SHUT)
     assert (bench.serves(EU), bench.serves(US)) == (True, False)
 
 
-async def test_reading_writes_nothing(bench: Bench) -> None:
+async def test_reading_writes_nothing(bench: GateContractRig) -> None:
     await bench.read()
     assert bench.proxy.writes == []
 
 
-async def test_opening_lets_jobs_in_and_reads_back_open(bench: Bench) -> None:
+async def test_opening_lets_jobs_in_and_reads_back_open(bench: GateContractRig) -> None:
     await bench.open(US)
     assert (await bench.state(US), bench.serves(US)) == (GateState.OPEN, True)
 
 
-async def test_an_open_gate_is_not_opened_again(bench: Bench) -> None:
+async def test_an_open_gate_is_not_opened_again(bench: GateContractRig) -> None:
     assert bench.gate.open_calls(await bench.read(EU), bench.access) == ()
 
 
-async def test_closed_gate_is_not_closed_again(bench: Bench) -> None:
+async def test_closed_gate_is_not_closed_again(bench: GateContractRig) -> None:
     assert bench.gate.shut_calls(await bench.read(US), bench.access, bench.canary) == ()
 
 
-async def test_switch_ends_with_the_target_open_and_the_source_closed(bench: Bench) -> None:
+async def test_switch_ends_with_the_target_open_and_the_source_closed(bench: GateContractRig) -> None:
     await bench.open(US)
     assert bench.serves(US), "open before shut"
     await bench.shut(EU)
@@ -54,14 +54,14 @@ async def test_switch_ends_with_the_target_open_and_the_source_closed(bench: Ben
     assert (bench.serves(EU), bench.serves(US)) == (False, True)
 
 
-async def test_a_switch_costs_two_writes_at_most(bench: Bench) -> None:
+async def test_a_switch_costs_two_writes_at_most(bench: GateContractRig) -> None:
     await bench.open(US)
     await bench.shut(EU)
     one = bench.refs[EU].rivals(bench.refs[US])
     assert len(bench.proxy.writes) == (1 if one else 2), bench.proxy.writes
 
 
-async def test_planned_calls_match_the_requests_sent(bench: Bench) -> None:
+async def test_planned_calls_match_the_requests_sent(bench: GateContractRig) -> None:
     (call,) = bench.gate.open_calls(await bench.read(US), bench.access)
     await bench.gate.send(bench.refs[US], call)
     (written,) = bench.proxy.writes
@@ -70,7 +70,7 @@ async def test_planned_calls_match_the_requests_sent(bench: Bench) -> None:
     assert call.why
 
 
-async def test_a_switch_and_back_leaves_everything_as_it_was(bench: Bench) -> None:
+async def test_a_switch_and_back_leaves_everything_as_it_was(bench: GateContractRig) -> None:
     before = {name: await bench.read(name) for name in (EU, US)}
     await bench.open(US)
     await bench.shut(EU)
@@ -85,7 +85,9 @@ async def test_a_switch_and_back_leaves_everything_as_it_was(bench: Bench) -> No
 
 
 @pytest.mark.parametrize("done", [0, 1, 2])
-async def test_switch_that_stops_at_any_point_is_rolled_back_from_its_before_images(bench: Bench, done: int) -> None:
+async def test_switch_that_stops_at_any_point_is_rolled_back_from_its_before_images(
+    bench: GateContractRig, done: int
+) -> None:
     before = {name: await bench.read(name) for name in (EU, US)}
     for step, name in ((bench.open, US), (bench.shut, EU))[:done]:
         await step(name)
@@ -95,7 +97,7 @@ async def test_switch_that_stops_at_any_point_is_rolled_back_from_its_before_ima
     assert (bench.serves(EU), bench.serves(US)) == (True, False)
 
 
-async def test_concurrent_change_by_an_administrator_is_kept(bench: Bench) -> None:
+async def test_concurrent_change_by_an_administrator_is_kept(bench: GateContractRig) -> None:
     before = await bench.read(EU)
     bench.disturb()
     await bench.open(US)
@@ -108,12 +110,12 @@ async def test_concurrent_change_by_an_administrator_is_kept(bench: Bench) -> No
     assert bench.serves(EU)
 
 
-async def test_gate_image_survives_encoding_for_the_store(bench: Bench) -> None:
+async def test_gate_image_survives_encoding_for_the_store(bench: GateContractRig) -> None:
     image = await bench.read()
     assert decode(type(image), encode(image)) == image
 
 
-async def test_missing_gate_is_refused_with_its_name(bench: Bench) -> None:
+async def test_missing_gate_is_refused_with_its_name(bench: GateContractRig) -> None:
     ref = replace(bench.refs[EU], group="NOWHERE")
     if ref.variable:
         ref = replace(ref, variable="NOWHERE")
@@ -121,12 +123,12 @@ async def test_missing_gate_is_refused_with_its_name(bench: Bench) -> None:
         await bench.gate.read(ref)
 
 
-async def test_unknown_connection_is_refused(bench: Bench) -> None:
+async def test_unknown_connection_is_refused(bench: GateContractRig) -> None:
     with pytest.raises(Refused, match="connection elsewhere is not configured"):
         await bench.gate.read(replace(bench.refs[EU], connection="elsewhere"))
 
 
-async def test_gate_scope_names_the_affected_members(bench: Bench) -> None:
+async def test_gate_scope_names_the_affected_members(bench: GateContractRig) -> None:
     line = scope_of(await bench.read(EU), bench.fleet)
     assert "linux@eu-west" in line
     assert ("linux@us-east" in line) == bench.refs[EU].rivals(bench.refs[US])

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, event, given, settings
 from hypothesis import strategies as st
-from support.act.gate_bench import EU, US, Bench, access_of_organization
-from support.act.stage import AUTOMATIC, PLANNED, Held
+from support.act.gate_bench import EU, US, GateContractRig, access_of_organization
+from support.act.stage import AUTOMATIC, PLANNED, FakeLease
 from support.decide.scene import Scene
 
 from monitor.act.executor import Executor
@@ -34,7 +34,7 @@ class Admin:
     The scope is the repositories that the pool's groups allow when the switch begins; later additions are the user's.
     """
 
-    bench: Bench
+    bench: GateContractRig
 
     def __post_init__(self) -> None:
         github = self.bench.world.github
@@ -101,7 +101,7 @@ EDITS: tuple[Callable[[Admin, str], None], ...] = (
 class Run:
     """A switch from EU to US with edits before some of its reads; ``next_seen`` is EU's gate as it is read next."""
 
-    bench: Bench
+    bench: GateContractRig
     admin: Admin
     intent: Intent
     methods: list[str]
@@ -128,7 +128,7 @@ async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
     store = SqliteStore.in_memory(bench.clock)
     await store.save_pool(PoolState("linux", 0, (EU,)), expected_epoch=None)
     gates = make_gates({"acme": bench.client}, bench.clock)
-    guard = Guard(bench.fleet, store, Held(3600.0), str)
+    guard = Guard(bench.fleet, store, FakeLease(3600.0), str)
     starter, executor = (
         SwitchStarter(bench.fleet, store, gates, bench.clock),
         Executor(bench.fleet, store, gates, guard, bench.clock),
@@ -157,7 +157,7 @@ async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
     return Run(bench, admin, intent, methods, seen)
 
 
-def _assessment(bench: Bench) -> Assessment:
+def _assessment(bench: GateContractRig) -> Assessment:
     return replace(Scene().assessment, last_job_at={f"linux@{US}": bench.clock.now() + 1.0, f"linux@{EU}": None})
 
 

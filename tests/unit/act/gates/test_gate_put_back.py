@@ -5,8 +5,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from support.act.gate_bench import BENCHES, EU, US, Bench
-from support.act.stage import PLANNED, Held
+from support.act.gate_bench import BENCHES, EU, US, GateContractRig
+from support.act.stage import PLANNED, FakeLease
 from support.decide.scene import Scene
 
 from monitor.act.executor import Executor
@@ -21,13 +21,13 @@ pytestmark = pytest.mark.anyio
 
 @pytest.mark.parametrize("make", BENCHES, ids=lambda make: make.__name__)
 async def test_gate_that_is_reverted_during_the_switch_is_opened_again(
-    make: Callable[[Path], Bench], tmp_path: Path
+    make: Callable[[Path], GateContractRig], tmp_path: Path
 ) -> None:
     bench = make(tmp_path)
     store = SqliteStore.in_memory(bench.clock)
     await store.save_pool(PoolState("linux", 0, (EU,)), expected_epoch=None)
     gates = {bench.refs[EU].strategy: bench.gate}
-    guard = Guard(bench.fleet, store, Held(3600.0), str)
+    guard = Guard(bench.fleet, store, FakeLease(3600.0), str)
     starter, executor = (
         SwitchStarter(bench.fleet, store, gates, bench.clock),
         Executor(bench.fleet, store, gates, guard, bench.clock),

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from support.act.gate_bench import EU, US, access_of_organization
-from support.act.stage import PLANNED, Held
+from support.act.stage import PLANNED, FakeLease
 from support.decide.scene import Scene
 from support.github.app_key import key_in, pem
 
@@ -61,7 +61,9 @@ class Organisation:
     async def switch(self, *, undo=False):
         bench, store = self.bench, SqliteStore.in_memory(self.bench.clock)
         await store.save_pool(PoolState("linux", 0, (EU,)), expected_epoch=None)
-        executor = Executor(bench.fleet, store, self.gates, Guard(bench.fleet, store, Held(3600.0), str), bench.clock)
+        executor = Executor(
+            bench.fleet, store, self.gates, Guard(bench.fleet, store, FakeLease(3600.0), str), bench.clock
+        )
         wanted = plan_move(bench.fleet, dict(await store.pools()), bench.fleet.pools["linux"], EU, US)
         job = replace(Scene().assessment, last_job_at={f"linux@{US}": bench.clock.now() + 1e6})
         intent = await SwitchStarter(bench.fleet, store, self.gates, bench.clock).begin(wanted, PLANNED)

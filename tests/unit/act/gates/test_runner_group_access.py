@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from support.github.scripted import GROUPS, Bench, bench, group, groups, paged, reply, repositories
+from support.github.scripted import GROUPS, ScriptedClient, bench, group, groups, paged, reply, repositories
 
 from monitor.act.gates import STRATEGIES, make_gates
 from monitor.act.gates.runner_group_access import (
@@ -397,17 +397,17 @@ def test_rolled_back_switch_leaves_no_trace(
 
 
 @pytest.fixture
-def scene(monkeypatch: pytest.MonkeyPatch) -> Bench:
+def scene(monkeypatch: pytest.MonkeyPatch) -> ScriptedClient:
     monkeypatch.setenv("ARC_TEST_TOKEN", "ghp_planted0secret")
     return bench()
 
 
-def gate_of(scene: Bench) -> RunnerGroupAccess:
+def gate_of(scene: ScriptedClient) -> RunnerGroupAccess:
     return RunnerGroupAccess({"main": scene.client}, scene.clock)
 
 
 @pytest.mark.anyio
-async def test_read_gets_the_whole_group_and_bypasses_the_cache(scene: Bench) -> None:
+async def test_read_gets_the_whole_group_and_bypasses_the_cache(scene: ScriptedClient) -> None:
     stated = group(7, "arc-eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["a"])
     scene.github.on(f"GET {GROUPS}", paged("runner_groups", [group(1, "Default", "all"), stated], linked=False))
     scene.github.on(f"GET {GROUPS}/7/repositories", paged("repositories", repositories(*range(250)), linked=False))
@@ -420,14 +420,14 @@ async def test_read_gets_the_whole_group_and_bypasses_the_cache(scene: Bench) ->
 
 
 @pytest.mark.anyio
-async def test_list_is_not_read_for_a_group_that_has_none(scene: Bench) -> None:
+async def test_list_is_not_read_for_a_group_that_has_none(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu", "all"))))
     assert (await gate_of(scene).read(GATE)).repositories == ()
     assert len(scene.github.seen) == 1
 
 
 @pytest.mark.anyio
-async def test_recreated_group_is_found_by_name(scene: Bench) -> None:
+async def test_recreated_group_is_found_by_name(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu", "all"))), reply(groups(group(9, "arc-eu", "all"))))
     gate = gate_of(scene)
     assert [(await gate.read(GATE)).group_id for _ in range(2)] == [7, 9]
@@ -443,7 +443,7 @@ async def test_recreated_group_is_found_by_name(scene: Bench) -> None:
         (groups(group(7, "arc-eu", "somehow")), "gate-unknown"),
     ],
 )
-async def test_unusable_group_is_refused(scene: Bench, stated: dict[str, object], code: str) -> None:
+async def test_unusable_group_is_refused(scene: ScriptedClient, stated: dict[str, object], code: str) -> None:
     scene.github.on(f"GET {GROUPS}", reply(stated))
     with pytest.raises(Refused) as caught:
         await gate_of(scene).read(GATE)
@@ -452,14 +452,14 @@ async def test_unusable_group_is_refused(scene: Bench, stated: dict[str, object]
 
 
 @pytest.mark.anyio
-async def test_own_group_takes_precedence_over_an_enterprise_group_of_the_same_name(scene: Bench) -> None:
+async def test_own_group_takes_precedence_over_an_enterprise_group_of_the_same_name(scene: ScriptedClient) -> None:
     stated = groups(group(5, "arc-eu", "all", inherited=True), group(7, "arc-eu", "all"))
     scene.github.on(f"GET {GROUPS}", reply(stated))
     assert (await gate_of(scene).read(GATE)).group_id == 7
 
 
 @pytest.mark.anyio
-async def test_incomplete_access_list_is_an_error(scene: Bench) -> None:
+async def test_incomplete_access_list_is_an_error(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu"))))
     whole = paged("repositories", repositories(*range(250)), linked=False)
     scene.github.on(f"GET {GROUPS}/7/repositories", whole, reply({}, 500))
@@ -468,7 +468,7 @@ async def test_incomplete_access_list_is_an_error(scene: Bench) -> None:
 
 
 @pytest.mark.anyio
-async def test_invisible_repositories_are_not_dropped(scene: Bench) -> None:
+async def test_invisible_repositories_are_not_dropped(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu"))))
     hidden = paged("repositories", repositories(1, 2), linked=False, total=3)
     scene.github.on(f"GET {GROUPS}/7/repositories", hidden)
@@ -477,7 +477,7 @@ async def test_invisible_repositories_are_not_dropped(scene: Bench) -> None:
 
 
 @pytest.mark.anyio
-async def test_request_is_sent_exactly_as_planned(scene: Bench) -> None:
+async def test_request_is_sent_exactly_as_planned(scene: ScriptedClient) -> None:
     scene.github.on("PUT /orgs/acme/actions/runner-groups/7/repositories", reply(None, 204))
     (call,) = open_calls(image(SELECTED), Access(SELECTED, some(1)))
     assert await gate_of(scene).send(GATE, call) == "REQ:1"
@@ -485,12 +485,12 @@ async def test_request_is_sent_exactly_as_planned(scene: Bench) -> None:
 
 
 @pytest.mark.anyio
-async def test_an_unknown_connection_is_refused(scene: Bench) -> None:
+async def test_an_unknown_connection_is_refused(scene: ScriptedClient) -> None:
     with pytest.raises(Refused, match="connection other is not configured"):
         await gate_of(scene).read(replace(GATE, connection="other"))
 
 
-def test_every_strategy_is_registered(scene: Bench) -> None:
+def test_every_strategy_is_registered(scene: ScriptedClient) -> None:
     gates = make_gates({"main": scene.client}, scene.clock)
     assert set(gates) == set(STRATEGIES) == set(GateStrategy)
     gate: Gate = gates[GateStrategy.RUNNER_GROUP_ACCESS]

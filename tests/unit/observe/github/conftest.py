@@ -1,7 +1,7 @@
 """Fixtures for the GitHub tests."""
 
 import pytest
-from support.github.scripted import TOKEN, Bench, bench
+from support.github.scripted import TOKEN, ScriptedClient, bench
 
 
 @pytest.fixture(autouse=True)
@@ -12,6 +12,6 @@ def token(monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 @pytest.fixture
-def scene(token: str) -> Bench:  # noqa: ARG001 - the token has to be there first
+def scene(token: str) -> ScriptedClient:  # noqa: ARG001 - the token has to be there first
     """A client on a scripted GitHub."""
     return bench()

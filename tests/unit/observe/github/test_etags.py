@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from starlette.requests import Request
 from starlette.responses import Response
 from support.github.app_key import app_bench, key_in, pem
-from support.github.scripted import GROUPS, Answer, Bench, group, groups
+from support.github.scripted import GROUPS, Answer, ScriptedClient, group, groups
 
 from monitor.observe.github import responses
 from monitor.observe.github.responses import ETags, Kept
@@ -94,7 +94,7 @@ def as_github(body: object) -> Answer:
     return answer
 
 
-async def rotated(scene: Bench) -> list[str]:
+async def rotated(scene: ScriptedClient) -> list[str]:
     """Names of the groups, read once with each of two tokens."""
     names = []
     for _ in range(2):

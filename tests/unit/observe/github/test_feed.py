@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.clock import FakeClock
 from support.github.deliveries import Json, delivery, job, started
-from support.github.scripted import GROUPS, START, Bench, bench, group, groups, pool, reply, tagged
+from support.github.scripted import GROUPS, START, ScriptedClient, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
 from monitor.model.flow import JobCounts, waited
@@ -44,7 +44,9 @@ class Feed:
         return sorted(one.id for one in self.jobs.waiting())
 
 
-def heard(clock: FakeClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> tuple[Bench, WorkflowJobs, RestProbe]:
+def heard(
+    clock: FakeClock, *bodies: bytes, sentinels: tuple[str, ...] = ()
+) -> tuple[ScriptedClient, WorkflowJobs, RestProbe]:
     """A probe whose feed has received job webhooks, over a scripted GitHub with one group."""
     scene = bench(sentinels=sentinels)
     scene.clock.at = clock.at

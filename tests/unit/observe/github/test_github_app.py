@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 from starlette.requests import Request
 from starlette.responses import Response
 from support.github.app_key import KEY, MINT, app_bench, key_in, minted, pem
-from support.github.scripted import Answer, Bench, ScriptedGitHub, bench, reply
+from support.github.scripted import Answer, ScriptedClient, ScriptedGitHub, bench, reply
 
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.settings import AppKey, GitHubAccess
@@ -298,7 +298,7 @@ async def test_github_error_is_not_mistaken_for_a_bad_key(tmp_path: Path) -> Non
     assert len(scene.github.asked(MINT)) == 1
 
 
-def two_keys(folder: Path, first: bytes, second: bytes) -> Bench:
+def two_keys(folder: Path, first: bytes, second: bytes) -> ScriptedClient:
     (folder / "first.pem").write_bytes(first)
     (folder / "second.pem").write_bytes(second)
     app = AppKey("Iv23client", 42, str(folder / "first.pem"), (str(folder / "second.pem"),))

@@ -6,7 +6,7 @@ from pathlib import Path
 import msgspec
 import pytest
 import structlog
-from support.github.scripted import GROUPS, PRIMARY, SECONDARY, TOKEN, Bench, bench, group, reply
+from support.github.scripted import GROUPS, PRIMARY, SECONDARY, TOKEN, ScriptedClient, bench, group, reply
 
 from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.settings import GitHubAccess
@@ -17,7 +17,7 @@ from monitor.observe.github.schemas import GroupShape
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_request_carries_the_headers_that_github_asks_for(scene: Bench) -> None:
+async def test_a_request_carries_the_headers_that_github_asks_for(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({"hooks": []}))
     answer = await scene.client.get("/meta", {"a": 1})
     assert answer.data == {"hooks": []}
@@ -80,7 +80,7 @@ SHAPES: list[tuple[str, object, int, dict[str, str], type[MonitorError], Unknown
 
 @pytest.mark.parametrize("case", SHAPES, ids=[case[0] for case in SHAPES])
 async def test_error_includes_the_fix(
-    scene: Bench,
+    scene: ScriptedClient,
     case: tuple[str, object, int, dict[str, str], type[MonitorError], UnknownCause | None, float | None, str],
 ) -> None:
     _, body, status, headers, kind, cause, retry_after, words = case
@@ -99,13 +99,13 @@ async def test_error_includes_the_fix(
 
 
 @pytest.mark.parametrize("error", [ConnectionRefusedError(), TimeoutError(), OSError()])
-async def test_host_that_does_not_respond_is_unreachable(scene: Bench, error: Exception) -> None:
+async def test_host_that_does_not_respond_is_unreachable(scene: ScriptedClient, error: Exception) -> None:
     scene.github.on("GET /meta", error)
     with pytest.raises(Unreachable):
         await scene.client.get("/meta")
 
 
-async def test_reads_are_not_tried_again_on_a_server_error(scene: Bench) -> None:
+async def test_reads_are_not_tried_again_on_a_server_error(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({}, 503), reply({}))
     with pytest.raises(Transient):
         await scene.client.get("/meta")
@@ -129,14 +129,14 @@ async def test_a_refused_token_is_renewed_once(tmp_path: Path) -> None:
     assert [seen.token for seen in scene.github.seen] == ["ghp_old", "ghp_new"]
 
 
-async def test_a_token_that_stays_refused_is_not_tried_again(scene: Bench) -> None:
+async def test_a_token_that_stays_refused_is_not_tried_again(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({"message": "Bad credentials"}, 401))
     with pytest.raises(Unauthorised):
         await scene.client.get("/meta")
     assert len(scene.github.seen) == 1
 
 
-async def test_no_secret_is_in_any_error_or_repr(scene: Bench) -> None:
+async def test_no_secret_is_in_any_error_or_repr(scene: ScriptedClient) -> None:
     echo = {"message": f"token {TOKEN} of Bearer {TOKEN} is bad", "errors": [TOKEN]}
     scene.github.on("GET /meta", reply(echo, 422))
     with pytest.raises(Permanent) as caught:
@@ -155,7 +155,7 @@ async def test_a_token_with_a_line_break_is_refused_and_not_shown(monkeypatch: p
     assert scene.github.seen == []
 
 
-async def test_api_version_sunset_is_logged_once(scene: Bench) -> None:
+async def test_api_version_sunset_is_logged_once(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({}, sunset="Fri, 10 Mar 2028 00:00:00 GMT"))
     with structlog.testing.capture_logs() as logged:
         await scene.client.get("/meta")
@@ -164,13 +164,13 @@ async def test_api_version_sunset_is_logged_once(scene: Bench) -> None:
     assert scene.client.api_ends_at == 1_836_259_200.0
 
 
-async def test_retired_api_version_error_includes_the_fix(scene: Bench) -> None:
+async def test_retired_api_version_error_includes_the_fix(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({"message": "Gone"}, 410))
     with pytest.raises(Permanent, match="API version 2022-11-28, upgrade arc-monitor"):
         await scene.client.get("/meta")
 
 
-async def test_the_skew_is_our_clock_minus_githubs(scene: Bench) -> None:
+async def test_the_skew_is_our_clock_minus_githubs(scene: ScriptedClient) -> None:
     scene.github.skew = 40.0
     scene.github.on("GET /meta", reply({}))
     await scene.client.get("/meta")
@@ -180,14 +180,14 @@ async def test_the_skew_is_our_clock_minus_githubs(scene: Bench) -> None:
 # Writes
 
 
-async def test_a_write_returns_githubs_request_id_and_is_counted(scene: Bench) -> None:
+async def test_a_write_returns_githubs_request_id_and_is_counted(scene: ScriptedClient) -> None:
     scene.github.on("PATCH /x", reply({"id": 2}))
     assert await scene.client.send("PATCH", "/x", {"name": "eu"}) == "REQ:1"
     assert scene.github.seen[0].body == {"name": "eu"}
     assert scene.client.counters.mutations == 1
 
 
-async def test_writes_go_one_at_a_time_a_second_apart(scene: Bench) -> None:
+async def test_writes_go_one_at_a_time_a_second_apart(scene: ScriptedClient) -> None:
     scene.github.on("PUT /x", reply(None, 204))
     await asyncio.gather(*(scene.client.send("PUT", "/x", {}) for _ in range(3)))
     times = [seen.at for seen in scene.github.seen]
@@ -198,14 +198,14 @@ async def test_writes_go_one_at_a_time_a_second_apart(scene: Bench) -> None:
 
 
 @pytest.mark.parametrize("answer", [reply({}, 500), reply({}, 409), ConnectionResetError(), TimeoutError()])
-async def test_a_write_is_never_sent_twice(scene: Bench, answer: Exception) -> None:
+async def test_a_write_is_never_sent_twice(scene: ScriptedClient, answer: Exception) -> None:
     scene.github.on("PUT /x", answer, reply(None, 204))
     with pytest.raises((Transient, Conflict)):
         await scene.client.send("PUT", "/x", {})
     assert len(scene.github.seen) == 1
 
 
-async def test_write_past_its_deadline_is_not_sent(scene: Bench) -> None:
+async def test_write_past_its_deadline_is_not_sent(scene: ScriptedClient) -> None:
     scene.github.on("PUT /x", reply(None, 204))
     results = await asyncio.gather(*(scene.client.send("PUT", "/x", {}) for _ in range(12)), return_exceptions=True)
     late = [error for error in results if isinstance(error, Transient)]
@@ -230,13 +230,13 @@ async def test_a_write_with_a_refused_token_fetches_a_new_one_for_the_next(tmp_p
     assert [seen.token for seen in scene.github.seen] == ["ghp_old", "ghp_new"]
 
 
-async def test_write_with_a_token_that_stays_rejected_raises_unauthorised(scene: Bench) -> None:
+async def test_write_with_a_token_that_stays_rejected_raises_unauthorised(scene: ScriptedClient) -> None:
     scene.github.on("PUT /x", reply({"message": "Bad credentials"}, 401))
     with pytest.raises(Unauthorised):
         await scene.client.send("PUT", "/x", {})
 
 
-async def test_only_the_fields_of_the_shape_are_kept(scene: Bench) -> None:
+async def test_only_the_fields_of_the_shape_are_kept(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}/2", reply(group(2, "eu", anything="else")))
     data = (await scene.client.get(f"{GROUPS}/2", shape=GroupShape)).data
     assert data.name == "eu"

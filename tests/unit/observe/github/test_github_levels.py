@@ -1,7 +1,7 @@
 """An enterprise's groups, a repository's runners, and the hosts that a GitHub may have."""
 
 import pytest
-from support.github.scripted import Answer, Bench, bench, group, groups, paged, pool, reply, runner, tagged
+from support.github.scripted import Answer, ScriptedClient, bench, group, groups, paged, pool, reply, runner, tagged
 
 from monitor.model.fleet import Pool
 from monitor.model.github import Repository, RunnerCounts
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.anyio
 ENTERPRISE = "/enterprises/corp/actions/runner-groups"
 
 
-def connected(url: str, *sentinels: str) -> Bench:
+def connected(url: str, *sentinels: str) -> ScriptedClient:
     access = GitHubAccess("main", GitHubUrl.parse(url), token_env="ARC_TEST_TOKEN", sentinel_repositories=sentinels)
     return bench(access=access)
 

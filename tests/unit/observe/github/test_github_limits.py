@@ -1,7 +1,7 @@
 import asyncio
 
 import pytest
-from support.github.scripted import LIMITS, PRIMARY, SECONDARY, Bench, reply
+from support.github.scripted import LIMITS, PRIMARY, SECONDARY, ScriptedClient, reply
 
 from monitor.model.errors import Transient
 from monitor.model.signal import UnknownCause
@@ -9,7 +9,7 @@ from monitor.model.signal import UnknownCause
 pytestmark = pytest.mark.anyio
 
 
-async def test_the_budget_comes_from_the_newest_response(scene: Bench) -> None:
+async def test_the_budget_comes_from_the_newest_response(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply({}, x_ratelimit_remaining="4321", **LIMITS))
     await scene.client.get("/meta")
     budget = scene.client.budget
@@ -17,7 +17,7 @@ async def test_the_budget_comes_from_the_newest_response(scene: Bench) -> None:
     assert (budget.limit, budget.remaining, budget.reset_at) == (5000, 4321, 1_790_001_800)
 
 
-async def test_budget_of_another_resource_is_ignored(scene: Bench) -> None:
+async def test_budget_of_another_resource_is_ignored(scene: ScriptedClient) -> None:
     other = LIMITS | {"x_ratelimit_resource": "actions_runner_registration"}
     scene.github.on("GET /meta", reply({}, x_ratelimit_remaining="1", **other))
     await scene.client.get("/meta")
@@ -25,7 +25,7 @@ async def test_budget_of_another_resource_is_ignored(scene: Bench) -> None:
 
 
 @pytest.mark.parametrize(("limit", "reserve"), [(5000, 200), (15000, 200), (1000, 100), (60, 6)])
-async def test_monitoring_leaves_the_reserve_to_switches(scene: Bench, limit: int, reserve: int) -> None:
+async def test_monitoring_leaves_the_reserve_to_switches(scene: ScriptedClient, limit: int, reserve: int) -> None:
     limits = LIMITS | {"x_ratelimit_limit": str(limit)}
     scene.github.on(
         "GET /meta",
@@ -48,7 +48,7 @@ async def test_monitoring_leaves_the_reserve_to_switches(scene: Bench, limit: in
     assert len(scene.github.seen) == 5
 
 
-async def test_a_secondary_limit_stops_monitoring_and_not_control(scene: Bench) -> None:
+async def test_a_secondary_limit_stops_monitoring_and_not_control(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply(SECONDARY, 403, retry_after="60"), reply({}))
     scene.github.on("PUT /x", reply(None, 204))
     with pytest.raises(Transient):
@@ -63,7 +63,7 @@ async def test_a_secondary_limit_stops_monitoring_and_not_control(scene: Bench) 
     await scene.client.get("/meta")
 
 
-async def test_writes_wait_for_their_own_retry_time(scene: Bench) -> None:
+async def test_writes_wait_for_their_own_retry_time(scene: ScriptedClient) -> None:
     scene.github.on("PUT /x", reply(SECONDARY, 403, retry_after="60"), reply(None, 204))
     scene.github.on("GET /meta", reply({}))
     with pytest.raises(Transient):
@@ -77,7 +77,7 @@ async def test_writes_wait_for_their_own_retry_time(scene: Bench) -> None:
     await scene.client.send("PUT", "/x", {})
 
 
-async def test_a_spent_hourly_limit_stops_both_lanes(scene: Bench) -> None:
+async def test_a_spent_hourly_limit_stops_both_lanes(scene: ScriptedClient) -> None:
     spent = reply(PRIMARY, 403, **(LIMITS | {"x_ratelimit_remaining": "0"}))
     scene.github.on("GET /meta", spent, reply({}))
     scene.github.on("PUT /x", reply(None, 204))
@@ -91,7 +91,7 @@ async def test_a_spent_hourly_limit_stops_both_lanes(scene: Bench) -> None:
     await scene.client.send("PUT", "/x", {})
 
 
-async def test_limit_without_a_retry_time_backs_off_longer_each_time(scene: Bench) -> None:
+async def test_limit_without_a_retry_time_backs_off_longer_each_time(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", *[reply(SECONDARY, 429)] * 6, reply({}), reply(SECONDARY, 429))
     waits = []
     for _ in range(6):
@@ -106,7 +106,7 @@ async def test_limit_without_a_retry_time_backs_off_longer_each_time(scene: Benc
     assert caught.value.retry_after == 60
 
 
-async def test_refusals_of_concurrent_requests_count_once(scene: Bench) -> None:
+async def test_refusals_of_concurrent_requests_count_once(scene: ScriptedClient) -> None:
     scene.github.on("GET /meta", reply(SECONDARY, 429))
     refused = await asyncio.gather(*(scene.client.get("/meta") for _ in range(4)), return_exceptions=True)
     assert len(scene.github.seen) == 4

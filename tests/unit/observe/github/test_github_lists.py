@@ -1,7 +1,7 @@
 from pathlib import Path
 
 import pytest
-from support.github.scripted import GROUPS, Bench, bench, group, groups, paged, reply, repositories, tagged
+from support.github.scripted import GROUPS, ScriptedClient, bench, group, groups, paged, reply, repositories, tagged
 
 from monitor.model.errors import Permanent, Transient
 from monitor.model.settings import GitHubAccess
@@ -16,14 +16,14 @@ pytestmark = pytest.mark.anyio
 REPOSITORIES = f"{GROUPS}/2/repositories"
 
 
-async def read_repositories(scene: Bench, *, fresh: bool = False) -> tuple[RepositoryShape, ...]:
+async def read_repositories(scene: ScriptedClient, *, fresh: bool = False) -> tuple[RepositoryShape, ...]:
     return await scene.client.pages(REPOSITORIES, "repositories", fresh=fresh, shape=RepositoryShape)
 
 
 # Conditional requests
 
 
-async def test_unchanged_response_is_requested_conditionally_and_served_from_the_cache(scene: Bench) -> None:
+async def test_unchanged_response_is_requested_conditionally_and_served_from_the_cache(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(2, "eu"))))
     first = await scene.client.get(GROUPS)
     second = await scene.client.get(GROUPS)
@@ -35,14 +35,14 @@ async def test_unchanged_response_is_requested_conditionally_and_served_from_the
     assert scene.client.counters.last_success_at == scene.clock.at
 
 
-async def test_changed_response_replaces_the_cached_one(scene: Bench) -> None:
+async def test_changed_response_replaces_the_cached_one(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups()), tagged(groups(group(2, "eu"))))
     await scene.client.get(GROUPS)
     assert (await scene.client.get(GROUPS)).data["total_count"] == 1
     assert (await scene.client.get(GROUPS)).from_cache
 
 
-async def test_fresh_read_bypasses_the_cache(scene: Bench) -> None:
+async def test_fresh_read_bypasses_the_cache(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", tagged(groups()))
     await scene.client.get(GROUPS)
     answer = await scene.client.get(GROUPS, fresh=True)
@@ -50,7 +50,7 @@ async def test_fresh_read_bypasses_the_cache(scene: Bench) -> None:
     assert "if-none-match" not in scene.github.seen[1].headers
 
 
-async def test_different_parameters_are_cached_separately(scene: Bench) -> None:
+async def test_different_parameters_are_cached_separately(scene: ScriptedClient) -> None:
     scene.github.on("GET /runs", lambda request: tagged({"status": request.query_params["status"]})(request))
     await scene.client.get("/runs", {"status": "queued"})
     answer = await scene.client.get("/runs", {"status": "in_progress"})
@@ -71,7 +71,7 @@ async def test_a_new_token_drops_every_etag_of_the_old_one(tmp_path: Path, monke
     assert ["if-none-match" in seen.headers for seen in scene.github.seen] == [False, False, True]
 
 
-async def test_cache_size_is_bounded(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cache_size_is_bounded(scene: ScriptedClient, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(responses, "CACHE_ENTRIES", 2)
     for name in "abc":
         scene.github.on(f"GET /{name}", tagged({"name": name}))
@@ -86,14 +86,14 @@ async def test_cache_size_is_bounded(scene: Bench, monkeypatch: pytest.MonkeyPat
 
 @pytest.mark.parametrize("linked", [True, False])
 @pytest.mark.parametrize("count", [0, 1, 99, 100, 101, 250, 5000])
-async def test_list_is_read_completely(scene: Bench, count: int, *, linked: bool) -> None:
+async def test_list_is_read_completely(scene: ScriptedClient, count: int, *, linked: bool) -> None:
     scene.github.on(f"GET {REPOSITORIES}", paged("repositories", repositories(*range(count)), linked=linked))
     assert [item.id for item in await read_repositories(scene)] == list(range(count))
     assert len(scene.github.seen) == max(1, -(-count // 100))
     assert {seen.query["per_page"] for seen in scene.github.seen} == {"100"}
 
 
-async def test_a_long_header_without_a_next_page_ends_the_list(scene: Bench) -> None:
+async def test_a_long_header_without_a_next_page_ends_the_list(scene: ScriptedClient) -> None:
     """Searching the header must take linear time, or the event loop blocks for minutes."""
     body = {"total_count": 1, "repositories": repositories(7)}
     scene.github.on(f"GET {REPOSITORIES}", reply(body, link="<a>;" * 25_000))
@@ -101,7 +101,7 @@ async def test_a_long_header_without_a_next_page_ends_the_list(scene: Bench) -> 
 
 
 @pytest.mark.parametrize("linked", [True, False])
-async def test_a_page_that_fails_fails_the_list(scene: Bench, *, linked: bool) -> None:
+async def test_a_page_that_fails_fails_the_list(scene: ScriptedClient, *, linked: bool) -> None:
     whole = paged("repositories", repositories(*range(250)), linked=linked)
     scene.github.on(f"GET {REPOSITORIES}", whole, reply(b"<html>Unicorn!</html>", 502))
     with pytest.raises(Transient) as caught:
@@ -110,21 +110,21 @@ async def test_a_page_that_fails_fails_the_list(scene: Bench, *, linked: bool) -
 
 
 @pytest.mark.parametrize("linked", [True, False])
-async def test_truncated_list_is_an_error(scene: Bench, *, linked: bool) -> None:
+async def test_truncated_list_is_an_error(scene: ScriptedClient, *, linked: bool) -> None:
     scene.github.on(f"GET {REPOSITORIES}", paged("repositories", repositories(*range(150)), linked=linked, total=160))
     with pytest.raises(Transient, match="only 150 of 160 repositories") as caught:
         await read_repositories(scene)
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_a_server_with_smaller_pages_still_gives_the_whole_list(scene: Bench) -> None:
+async def test_a_server_with_smaller_pages_still_gives_the_whole_list(scene: ScriptedClient) -> None:
     everything = repositories(*range(70))
     answers = [reply({"total_count": 70, "repositories": everything[at : at + 30]}) for at in (0, 30, 60)]
     scene.github.on(f"GET {REPOSITORIES}", *answers)
     assert len(await read_repositories(scene)) == 70
 
 
-async def test_an_item_that_slid_to_the_next_page_counts_once(scene: Bench) -> None:
+async def test_an_item_that_slid_to_the_next_page_counts_once(scene: ScriptedClient) -> None:
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     scene.github.on(
         f"GET {REPOSITORIES}",
@@ -134,7 +134,7 @@ async def test_an_item_that_slid_to_the_next_page_counts_once(scene: Bench) -> N
     assert [item.id for item in await read_repositories(scene)] == [1, 2, 3]
 
 
-async def test_fresh_list_that_changes_between_pages_is_an_error(scene: Bench) -> None:
+async def test_fresh_list_that_changes_between_pages_is_an_error(scene: ScriptedClient) -> None:
     """Removing an item from the first page shifts one over from the second page, and that item is never read."""
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     scene.github.on(
@@ -146,7 +146,7 @@ async def test_fresh_list_that_changes_between_pages_is_an_error(scene: Bench) -
         await read_repositories(scene, fresh=True)
 
 
-async def test_pages_are_cached_individually(scene: Bench) -> None:
+async def test_pages_are_cached_individually(scene: ScriptedClient) -> None:
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     first = tagged({"total_count": 2, "repositories": repositories(1)}, link=following)
     second = tagged({"total_count": 2, "repositories": repositories(2)}, link='<https://x>; rel="first"')
@@ -157,7 +157,7 @@ async def test_pages_are_cached_individually(scene: Bench) -> None:
     assert scene.client.counters.not_modified == 2
 
 
-async def test_next_page_on_another_host_is_never_requested(scene: Bench) -> None:
+async def test_next_page_on_another_host_is_never_requested(scene: ScriptedClient) -> None:
     elsewhere = '<https://evil.example.test/repositories?page=2>; rel="next"'
     scene.github.on(f"GET {REPOSITORIES}", reply({"total_count": 2, "repositories": repositories(1)}, link=elsewhere))
     with pytest.raises(Permanent, match="evil"):
@@ -165,7 +165,7 @@ async def test_next_page_on_another_host_is_never_requested(scene: Bench) -> Non
     assert len(scene.github.seen) == 1
 
 
-async def test_endless_pagination_is_aborted(scene: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_endless_pagination_is_aborted(scene: ScriptedClient, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_module, "MAX_PAGES", 3)
     following = f'<https://api.github.com{REPOSITORIES}?page=2>; rel="next"'
     scene.github.on(f"GET {REPOSITORIES}", reply({"repositories": repositories(1)}, link=following))
@@ -173,7 +173,7 @@ async def test_endless_pagination_is_aborted(scene: Bench, monkeypatch: pytest.M
         await read_repositories(scene)
 
 
-async def test_a_list_under_another_key_is_unreadable(scene: Bench) -> None:
+async def test_a_list_under_another_key_is_unreadable(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {GROUPS}", reply({"total_count": 0, "repositories": []}))
     with pytest.raises(Transient) as caught:
         await scene.client.pages(GROUPS, "runner_groups", shape=GroupShape)

@@ -9,7 +9,7 @@ from support.github.scripted import (
     GROUPS,
     START,
     Answer,
-    Bench,
+    ScriptedClient,
     bench,
     group,
     groups,
@@ -33,7 +33,7 @@ RUNS = "GET /repos/acme/web/actions/runs"
 SETS = ("arc-linux", "arc-gpu")
 
 
-def script(scene: Bench, *names: str) -> None:
+def script(scene: ScriptedClient, *names: str) -> None:
     """Groups numbered from 2 on, each with one repository and no runner; everything with ETags."""
     payload = [group(number, name) for number, name in enumerate(names, start=2)]
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(1, "Default", "all"), *payload)))
@@ -68,7 +68,7 @@ def by_status(queued: dict[str, object], in_progress: dict[str, object]) -> Answ
     return lambda request: tagged(both.get(request.query_params["status"], runs()))(request)
 
 
-async def test_poll_returns_groups_access_lists_and_runners(scene: Bench) -> None:
+async def test_poll_returns_groups_access_lists_and_runners(scene: ScriptedClient) -> None:
     eu = group(2, "eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["w"])
     payload = groups(group(1, "Default", "all", default=True), eu, group(3, "us", "private"), group(4, "unused"))
     limits = {"x_ratelimit_limit": "5000", "x_ratelimit_remaining": "4999", "x_ratelimit_reset": "1790001800"}
@@ -102,7 +102,7 @@ async def test_poll_returns_groups_access_lists_and_runners(scene: Bench) -> Non
     await probe.close()
 
 
-async def test_pools_of_other_connections_are_ignored(scene: Bench) -> None:
+async def test_pools_of_other_connections_are_ignored(scene: ScriptedClient) -> None:
     script(scene, "eu")
     other = pool("eu")
     object.__setattr__(other, "connection", "elsewhere")
@@ -113,7 +113,7 @@ async def test_pools_of_other_connections_are_ignored(scene: Bench) -> None:
     assert len(scene.github.seen) == 1
 
 
-async def test_idle_poll_costs_no_rate_limit(scene: Bench) -> None:
+async def test_idle_poll_costs_no_rate_limit(scene: ScriptedClient) -> None:
     script(scene, "eu", "us")
     probe = scene.probe(pool("eu", "us"))
     first = await probe.poll()
@@ -125,7 +125,7 @@ async def test_idle_poll_costs_no_rate_limit(scene: Bench) -> None:
     assert scene.client.counters.counted == counted == 5
 
 
-async def test_fifty_groups_at_rest_cost_less_than_a_hundred_requests(scene: Bench) -> None:
+async def test_fifty_groups_at_rest_cost_less_than_a_hundred_requests(scene: ScriptedClient) -> None:
     names = [f"g{number}" for number in range(50)]
     script(scene, *names)
     scene.github.on("GET /orgs/acme/actions/runners", tagged({"total_count": 0, "runners": []}))
@@ -136,7 +136,7 @@ async def test_fifty_groups_at_rest_cost_less_than_a_hundred_requests(scene: Ben
     assert scene.client.counters.counted == 52
 
 
-async def test_access_list_is_never_older_than_the_freshness_limit(scene: Bench) -> None:
+async def test_access_list_is_never_older_than_the_freshness_limit(scene: ScriptedClient) -> None:
     script(scene, "eu")
     probe = scene.probe(pool("eu"), timing=Timing(poll=15, freshness=45))
     for _ in range(9):
@@ -146,7 +146,7 @@ async def test_access_list_is_never_older_than_the_freshness_limit(scene: Bench)
     assert times == [0, 30, 60, 90, 120]
 
 
-async def test_after_a_write_of_ours_access_lists_are_read_at_once(scene: Bench) -> None:
+async def test_after_a_write_of_ours_access_lists_are_read_at_once(scene: ScriptedClient) -> None:
     script(scene, "eu")
     probe = scene.probe(pool("eu"))
     await probe.poll()
@@ -157,7 +157,7 @@ async def test_after_a_write_of_ours_access_lists_are_read_at_once(scene: Bench)
     assert len(scene.github.asked(f"GET {GROUPS}/2/repositories")) == 2
 
 
-async def test_failed_access_list_is_a_gap_instead_of_stale_data(scene: Bench) -> None:
+async def test_failed_access_list_is_a_gap_instead_of_stale_data(scene: ScriptedClient) -> None:
     script(scene, "eu", "us")
     probe = scene.probe(pool("eu", "us"))
     await probe.poll()
@@ -173,7 +173,7 @@ async def test_failed_access_list_is_a_gap_instead_of_stale_data(scene: Bench) -
     assert gap.reason.startswith("runner group eu: ")
 
 
-async def test_runners_are_unknown_if_one_group_fails(scene: Bench) -> None:
+async def test_runners_are_unknown_if_one_group_fails(scene: ScriptedClient) -> None:
     script(scene, "eu", "us")
     scene.github.on(f"GET {GROUPS}/3/runners", reply(b"<html>", 502))
     seen = await scene.probe(pool("eu", "us")).poll()
@@ -182,7 +182,7 @@ async def test_runners_are_unknown_if_one_group_fails(scene: Bench) -> None:
     assert [(gap.part, gap.cause) for gap in seen.gaps] == [("runners", UnknownCause.SERVER_ERROR)]
 
 
-async def test_deleted_group_is_absent(scene: Bench) -> None:
+async def test_deleted_group_is_absent(scene: ScriptedClient) -> None:
     script(scene, "eu")
     seen = await scene.probe(pool("eu", "gone")).poll()
     assert seen.groups is not None
@@ -191,14 +191,14 @@ async def test_deleted_group_is_absent(scene: Bench) -> None:
     assert seen.gaps == ()
 
 
-async def test_group_name_is_matched_ignoring_case(scene: Bench) -> None:
+async def test_group_name_is_matched_ignoring_case(scene: ScriptedClient) -> None:
     script(scene, "EU")
     seen = await scene.probe(pool("eu")).poll()
     assert set(seen.runners or ()) == {"EU"}
     assert (seen.groups or {})["EU"].repositories
 
 
-async def test_one_malformed_group_does_not_affect_the_others(scene: Bench) -> None:
+async def test_one_malformed_group_does_not_affect_the_others(scene: ScriptedClient) -> None:
     script(scene, "eu")
     scene.github.on(f"GET {GROUPS}", reply(groups(group(2, "eu"), group(9, "odd", "interstellar"))))
     seen = await scene.probe(pool("eu")).poll()
@@ -222,7 +222,7 @@ WHOLE = [
 
 @pytest.mark.parametrize(("answer", "expected", "cause"), WHOLE)
 async def test_failed_poll_maps_to_a_github_signal(
-    scene: Bench, answer: Answer | Exception, expected: signal.Answer, cause: UnknownCause
+    scene: ScriptedClient, answer: Answer | Exception, expected: signal.Answer, cause: UnknownCause
 ) -> None:
     scene.github.on(f"GET {GROUPS}", answer)
     seen = await scene.probe(pool("eu")).poll()
@@ -233,7 +233,7 @@ async def test_failed_poll_maps_to_a_github_signal(
     assert len(scene.github.seen) == 1
 
 
-async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: Bench) -> None:
+async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: ScriptedClient) -> None:
     script(scene, "eu")
     hang = scene.github.app
 
@@ -251,7 +251,7 @@ async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: Bench) -> N
     assert seen.gaps == (Gap("runners", "poll timed out", UnknownCause.UNREADABLE),)
 
 
-async def test_a_hanging_github_is_unreachable(scene: Bench) -> None:
+async def test_a_hanging_github_is_unreachable(scene: ScriptedClient) -> None:
     async def app(scope, receive, send):  # type: ignore[no-untyped-def]  # noqa: ARG001
         await asyncio.Event().wait()
 
@@ -263,13 +263,13 @@ async def test_a_hanging_github_is_unreachable(scene: Bench) -> None:
 # Many groups: one list of runners
 
 
-def many(scene: Bench) -> list[str]:
+def many(scene: ScriptedClient) -> list[str]:
     names = ["a", "b", "c", "d", "e"]
     script(scene, *names)
     return names
 
 
-async def test_many_groups_are_served_by_one_list_of_runners(scene: Bench) -> None:
+async def test_many_groups_are_served_by_one_list_of_runners(scene: ScriptedClient) -> None:
     names = many(scene)
     crew = [runner(1, group_id=2, busy=True), runner(2, group_id=6, online=False), runner(3, group_id=1)]
     scene.github.on("GET /orgs/acme/actions/runners", paged("runners", crew))
@@ -290,7 +290,9 @@ async def test_many_groups_are_served_by_one_list_of_runners(scene: Bench) -> No
     ],
     ids=["hidden", "without groups", "dear"],
 )
-async def test_groups_are_read_one_by_one_if_the_combined_runner_list_is_unusable(scene: Bench, answer: Answer) -> None:
+async def test_groups_are_read_one_by_one_if_the_combined_runner_list_is_unusable(
+    scene: ScriptedClient, answer: Answer
+) -> None:
     names = many(scene)
     scene.github.on("GET /orgs/acme/actions/runners", answer)
     probe = scene.probe(pool(*names))
@@ -428,13 +430,13 @@ async def test_the_version_of_a_ghes_is_read_once_an_hour(monkeypatch: pytest.Mo
     assert len(scene.github.asked("GET /api/v3/meta")) == 3
 
 
-async def test_github_com_is_not_asked_for_a_version(scene: Bench) -> None:
+async def test_github_com_is_not_asked_for_a_version(scene: ScriptedClient) -> None:
     script(scene, "eu")
     await scene.probe(pool("eu")).poll()
     assert scene.github.asked("GET /meta") == []
 
 
-async def test_observations_hold_no_secret(scene: Bench, token: str) -> None:
+async def test_observations_hold_no_secret(scene: ScriptedClient, token: str) -> None:
     scene.github.on(f"GET {GROUPS}", reply({"message": f"Bearer {token} is bad"}, 500))
     seen = await scene.probe(pool("eu")).poll()
     assert token not in json.dumps([seen.signal.detail, *(gap.reason for gap in seen.gaps)])

@@ -8,7 +8,7 @@ import pytest
 from starlette.requests import Request
 from starlette.responses import Response
 from support.clock import FakeClock
-from support.github.scripted import GROUPS, START, Answer, Bench, bench, group, groups, pool, reply, tagged
+from support.github.scripted import GROUPS, START, Answer, ScriptedClient, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
 from monitor.model.signal import Answer as Answered
@@ -32,7 +32,7 @@ class Repository:
     """
 
     def __init__(self, running: int, waiting: Collection[int] = (), limit: int | None = None) -> None:
-        self.scene: Bench = bench(sentinels=("web",))
+        self.scene: ScriptedClient = bench(sentinels=("web",))
         self.running, self.waiting = running, set(waiting)
         self.limit, self.left, self.reset_at = limit, limit or 0, START + 3600
         on = self.scene.github.on

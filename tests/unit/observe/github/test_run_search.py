@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from starlette.requests import Request
 from starlette.responses import Response
-from support.github.scripted import Answer, Bench, bench, paged, reply
+from support.github.scripted import Answer, ScriptedClient, bench, paged, reply
 
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import CanaryWorkflow
@@ -22,11 +22,11 @@ TAGS = "/repos/acme/web/tags"
 MOST = 100
 
 
-async def search(scene: Bench, repositories: tuple[str, ...] = ("acme/web",), **query) -> RunSearch:
+async def search(scene: ScriptedClient, repositories: tuple[str, ...] = ("acme/web",), **query) -> RunSearch:
     return await GitHubJobs({"main": scene.client}).search("main", RunQuery(repositories, most=MOST, **query))
 
 
-async def test_a_poll_does_not_wait_behind_the_jobs_of_a_hundred_runs(scene: Bench) -> None:
+async def test_a_poll_does_not_wait_behind_the_jobs_of_a_hundred_runs(scene: ScriptedClient) -> None:
     runs = [{"id": number, "status": "queued", "created_at": "2026-01-01T00:00:00Z"} for number in range(100)]
     scene.github.on(f"GET {RUNS}", reply({"total_count": 100, "workflow_runs": runs}))
     begun = asyncio.Event()
@@ -45,7 +45,7 @@ async def test_a_poll_does_not_wait_behind_the_jobs_of_a_hundred_runs(scene: Ben
     await reading
 
 
-async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(scene: Bench) -> None:
+async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(scene: ScriptedClient) -> None:
     """The newest come first in GitHub's list."""
     runs = [
         {"id": number, "status": "queued", "created_at": f"2026-01-01T{number // 60:02}:{number % 60:02}:00Z"}
@@ -60,7 +60,7 @@ async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(sce
     assert "The jobs of 30 more runs were not checked." in seen.unknown
 
 
-async def test_oldest_runs_are_found_beyond_githubs_list_limit(scene: Bench) -> None:
+async def test_oldest_runs_are_found_beyond_githubs_list_limit(scene: ScriptedClient) -> None:
     """GitHub lists the newest thousand results of a search, but counts them all."""
     began = datetime(2026, 1, 1, tzinfo=UTC)
     runs = [
@@ -85,7 +85,7 @@ async def test_oldest_runs_are_found_beyond_githubs_list_limit(scene: Bench) -> 
     assert f"The jobs of {LISTED_AT_MOST + 200 - MOST} more runs were not checked." in seen.unknown
 
 
-async def test_a_repository_that_is_gone_hides_no_other(scene: Bench) -> None:
+async def test_a_repository_that_is_gone_hides_no_other(scene: ScriptedClient) -> None:
     scene.github.on(f"GET {RUNS}", reply({"total_count": 0, "workflow_runs": []}))
     seen = await search(scene, ("acme/web", "acme/gone"))
     assert seen.complete == {"acme/web"}
@@ -168,7 +168,7 @@ def a_run(number: int, status: str = "queued", **more: object) -> dict[str, obje
     return {"id": number, "status": status, "created_at": created, "updated_at": created} | common | more
 
 
-def with_runs(*runs: dict[str, object]) -> Bench:
+def with_runs(*runs: dict[str, object]) -> ScriptedClient:
     scene = bench()
     scene.github.on(f"GET {TAGS}", reply([]))
     scene.github.on(f"GET {RUNS}", reply({"total_count": len(runs), "workflow_runs": runs}))

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from support.github.scripted import GROUPS, Bench, group, groups, pool, reply
+from support.github.scripted import GROUPS, ScriptedClient, group, groups, pool, reply
 from support.github.scripted_service import GROUPS as PLACES
 from support.github.scripted_service import ONE, SETS, failed, ready
 from support.github.scripted_service import SET as BODY
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.anyio
 TIMING = Timing(poll=15.0, freshness=45.0)
 
 
-def watching(*pools: Pool, on: bool = True) -> tuple[Bench, RestProbe]:
+def watching(*pools: Pool, on: bool = True) -> tuple[ScriptedClient, RestProbe]:
     scene = ready(on=on)
     scene.github.on(f"GET {GROUPS}", reply(groups(group(2, "arc-eu", "all"))))
     scene.github.on(f"GET {GROUPS}/2/runners", reply({"total_count": 0, "runners": []}))

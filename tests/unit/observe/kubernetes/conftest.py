@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from support.kubernetes.apiserver import Pair, Server, make_pair, serve
-from support.kubernetes.desk import TOKEN, Desk
+from support.kubernetes.transports import TOKEN, TransportFactory
 
 
 @pytest.fixture(scope="module")
@@ -22,8 +22,8 @@ def no_proxies(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-async def desk(tmp_path: Path) -> AsyncIterator[Desk]:
-    desk = Desk(tmp_path, [])
+async def desk(tmp_path: Path) -> AsyncIterator[TransportFactory]:
+    desk = TransportFactory(tmp_path, [])
     yield desk
     for transport in desk.opened:
         await transport.close()

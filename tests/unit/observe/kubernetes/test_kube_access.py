@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from support.kubernetes.apiserver import LIST, Pair, Server, base64ed, make_pair, serve
-from support.kubernetes.desk import PODS, TOKEN, Desk, list_pods
+from support.kubernetes.transports import PODS, TOKEN, TransportFactory, list_pods
 
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.settings import ClusterAccess
@@ -18,7 +18,7 @@ from monitor.sim.server import held_port
 pytestmark = pytest.mark.anyio
 
 
-async def test_inline_token_and_ca_are_used(desk: Desk, secure: Server, authority: Pair) -> None:
+async def test_inline_token_and_ca_are_used(desk: TransportFactory, secure: Server, authority: Pair) -> None:
     cluster = {"server": secure.url, "certificate-authority-data": base64ed(authority.certificate)}
     answer = await list_pods(desk.open(cluster, {"token": TOKEN}))
     assert (answer.status, answer.body) == (200, LIST)
@@ -26,7 +26,9 @@ async def test_inline_token_and_ca_are_used(desk: Desk, secure: Server, authorit
     assert secure.seen == [(f"{PODS}?limit=500", f"Bearer {TOKEN}", "")]
 
 
-async def test_token_and_ca_files_next_to_the_kubeconfig_are_used(desk: Desk, secure: Server, authority: Pair) -> None:
+async def test_token_and_ca_files_next_to_the_kubeconfig_are_used(
+    desk: TransportFactory, secure: Server, authority: Pair
+) -> None:
     (desk.folder / "ca.pem").write_bytes(authority.certificate)
     (desk.folder / "token").write_text(f"{TOKEN}\n", "utf-8")
     cluster = {"server": secure.url, "certificate-authority": "ca.pem"}
@@ -34,7 +36,9 @@ async def test_token_and_ca_files_next_to_the_kubeconfig_are_used(desk: Desk, se
 
 
 @pytest.mark.parametrize("as_data", [True, False])
-async def test_client_certificate_is_used(desk: Desk, secure: Server, authority: Pair, *, as_data: bool) -> None:
+async def test_client_certificate_is_used(
+    desk: TransportFactory, secure: Server, authority: Pair, *, as_data: bool
+) -> None:
     pair = make_pair("arc-monitor", authority)
     user: dict[str, Any] = {
         "client-certificate-data": base64ed(pair.certificate),
@@ -49,7 +53,7 @@ async def test_client_certificate_is_used(desk: Desk, secure: Server, authority:
     assert secure.seen[0][2] == "arc-monitor"
 
 
-async def test_password_is_used(desk: Desk, plain: Server) -> None:
+async def test_password_is_used(desk: TransportFactory, plain: Server) -> None:
     await list_pods(desk.open({"server": plain.url}, {"username": "ann", "password": "p:w"}))
     assert {authorization for _, authorization, _ in plain.seen} == {f"Basic {base64ed(b'ann:p:w')}"}
 
@@ -78,7 +82,7 @@ IMPERSONATED = {
 
 @pytest.mark.parametrize(("entries", "headers"), IMPERSONATED.values(), ids=IMPERSONATED)
 async def test_impersonation_is_used(
-    desk: Desk, plain: Server, entries: dict[str, Any], headers: list[tuple[str, str]]
+    desk: TransportFactory, plain: Server, entries: dict[str, Any], headers: list[tuple[str, str]]
 ) -> None:
     assert (await list_pods(desk.open({"server": plain.url}, {"token": TOKEN, **entries}))).status == 200
     sent = [(name.removeprefix("Impersonate-"), value) for name, value in plain.headers if "Impersonate" in name]
@@ -90,7 +94,7 @@ async def test_impersonation_is_used(
     ("data", "complaint"), [("&&&", "invalid certificate|malformed"), ("bm8gUEVN", "invalid certificate")]
 )
 async def test_invalid_certificate_data_gives_a_one_line_error(
-    desk: Desk, secure: Server, key: str, data: str, complaint: str
+    desk: TransportFactory, secure: Server, key: str, data: str, complaint: str
 ) -> None:
     cluster, user = {"server": secure.url}, {"token": TOKEN}
     (cluster if key.startswith("cert") else user)[key] = data
@@ -98,7 +102,7 @@ async def test_invalid_certificate_data_gives_a_one_line_error(
         await list_pods(desk.open(cluster, user))
 
 
-async def test_clusters_with_public_certificates_share_the_system_cas(desk: Desk) -> None:
+async def test_clusters_with_public_certificates_share_the_system_cas(desk: TransportFactory) -> None:
     async def tls(**more: object) -> ssl.SSLContext | None:
         path = desk.write({"server": "https://x", **more}, {"token": TOKEN})
         return (await credentials.load(ClusterAccess("west", path))).tls
@@ -114,7 +118,9 @@ def test_library_is_loaded_only_when_needed() -> None:
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
-async def test_tls_server_name_overrides_the_name_checked_in_the_certificate(desk: Desk, authority: Pair) -> None:
+async def test_tls_server_name_overrides_the_name_checked_in_the_certificate(
+    desk: TransportFactory, authority: Pair
+) -> None:
     pair = make_pair("server", authority, names=("kube.internal",))
     async with serve(Server({TOKEN}), pair) as server:
         cluster = {"server": server.url, "certificate-authority-data": base64ed(authority.certificate)}
@@ -125,19 +131,19 @@ async def test_tls_server_name_overrides_the_name_checked_in_the_certificate(des
         assert (await list_pods(desk.open(named, {"token": TOKEN}))).status == 200
 
 
-async def test_certificate_check_can_be_disabled(desk: Desk, secure: Server) -> None:
+async def test_certificate_check_can_be_disabled(desk: TransportFactory, secure: Server) -> None:
     cluster = {"server": secure.url, "insecure-skip-tls-verify": True}
     assert (await list_pods(desk.open(cluster, {"token": TOKEN}))).status == 200
 
 
-async def test_base_path_without_a_user_works(desk: Desk, plain: Server) -> None:
+async def test_base_path_without_a_user_works(desk: TransportFactory, plain: Server) -> None:
     answer = await list_pods(desk.open({"server": f"{plain.url}/k8s/clusters/c-1/"}, None))
     assert answer.status == 401
     assert {path for path, *_ in plain.seen} == {f"/k8s/clusters/c-1{PODS}?limit=500"}
 
 
 async def test_pod_service_account_is_used_and_its_token_rotates(
-    desk: Desk, secure: Server, authority: Pair, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, secure: Server, authority: Pair, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name, file in {"TOKEN": "token", "CERT": "ca.crt"}.items():
         path = str(desk.folder / file)
@@ -153,19 +159,19 @@ async def test_pod_service_account_is_used_and_its_token_rotates(
     assert (await list_pods(transport)).status == 200
 
 
-async def test_missing_service_account_is_reported(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_missing_service_account_is_reported(desk: TransportFactory, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     with pytest.raises(Unauthorised, match="in-cluster service account"):
         await list_pods(desk.connect(ClusterAccess("here", in_cluster=True)))
 
 
-async def test_kubeconfig_proxy_is_used(desk: Desk, plain: Server) -> None:
+async def test_kubeconfig_proxy_is_used(desk: TransportFactory, plain: Server) -> None:
     cluster = {"server": "http://api.nowhere.invalid", "proxy-url": plain.url}
     assert (await list_pods(desk.open(cluster, {"token": TOKEN}))).status == 200
 
 
 async def test_environment_proxy_is_used_and_no_proxy_is_honoured(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("http_proxy", plain.url)
     assert (await list_pods(desk.open({"server": "http://api.nowhere.invalid"}, {"token": TOKEN}))).status == 200

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from support.kubernetes.apiserver import Pair, Server, make_pair
-from support.kubernetes.desk import HURRY, TOKEN, Desk, credential, list_pods, plugin
+from support.kubernetes.transports import HURRY, TOKEN, TransportFactory, credential, list_pods, plugin
 
 from monitor.daemon.components import Seams
 from monitor.model.errors import Transient, Unauthorised
@@ -20,7 +20,7 @@ from monitor.system.clock import SystemClock
 pytestmark = pytest.mark.anyio
 
 
-async def test_plugin_token_is_used(desk: Desk, plain: Server) -> None:
+async def test_plugin_token_is_used(desk: TransportFactory, plain: Server) -> None:
     text = "import os, json\nassert json.loads(os.environ['KUBERNETES_EXEC_INFO'])['spec']['cluster']['server']\n"
     desk.script("plugin", text + f"print(os.environ['BEFORE'] + {credential(token=TOKEN)!r})")
     user = plugin("./plugin", env=[{"name": "BEFORE", "value": " "}], provideClusterInfo=True)
@@ -28,7 +28,7 @@ async def test_plugin_token_is_used(desk: Desk, plain: Server) -> None:
 
 
 async def test_a_plugins_certificate_leaves_no_file(
-    desk: Desk, secure: Server, authority: Pair, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, secure: Server, authority: Pair, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     temporary = desk.folder / "tmp"
     temporary.mkdir()
@@ -56,7 +56,9 @@ FAILING = {
 
 
 @pytest.mark.parametrize(("text", "complaint"), FAILING.values(), ids=FAILING)
-async def test_failing_plugin_is_reported_with_its_name_and_context(desk: Desk, text: str, complaint: str) -> None:
+async def test_failing_plugin_is_reported_with_its_name_and_context(
+    desk: TransportFactory, text: str, complaint: str
+) -> None:
     transport = desk.open({"server": "http://127.0.0.1:1"}, plugin(desk.script("plugin", text)))
     with pytest.raises(Unauthorised, match=complaint) as caught:
         await list_pods(transport)
@@ -72,13 +74,15 @@ async def test_failing_plugin_is_reported_with_its_name_and_context(desk: Desk, 
         ({"command": "sh", "interactiveMode": "Always"}, "requires user input"),
     ],
 )
-async def test_plugin_that_cannot_be_run_is_reported(desk: Desk, more: dict[str, Any], complaint: str) -> None:
+async def test_plugin_that_cannot_be_run_is_reported(
+    desk: TransportFactory, more: dict[str, Any], complaint: str
+) -> None:
     with pytest.raises(Unauthorised, match=complaint):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(**more)))
 
 
 async def test_slow_plugin_is_a_local_problem_and_its_result_is_used_in_the_next_poll(
-    desk: Desk, plain: Server
+    desk: TransportFactory, plain: Server
 ) -> None:
     go = desk.folder / "go"
     os.mkfifo(go)
@@ -96,20 +100,20 @@ async def test_slow_plugin_is_a_local_problem_and_its_result_is_used_in_the_next
     assert answer.status == 200
 
 
-async def test_hanging_plugin_is_killed(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hanging_plugin_is_killed(desk: TransportFactory, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(credentials, "PLUGIN_TIMEOUT", 0.2)
     script = desk.script("plugin", "import time; time.sleep(600)")
     with pytest.raises(Unauthorised, match="timed out after"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 
-async def test_plugin_with_endless_output_is_killed(desk: Desk) -> None:
+async def test_plugin_with_endless_output_is_killed(desk: TransportFactory) -> None:
     script = desk.script("plugin", "while True: print('x' * 100_000)")
     with pytest.raises(Unauthorised, match="printed more than 1 MiB"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 
-async def test_child_processes_of_a_plugin_are_killed_with_it(desk: Desk) -> None:
+async def test_child_processes_of_a_plugin_are_killed_with_it(desk: TransportFactory) -> None:
     noted = desk.folder / "child"
     os.mkfifo(noted)
     text = (
@@ -170,7 +174,7 @@ def _alive(pid: int) -> bool:
         return False
 
 
-async def test_command_waits_for_a_plugin_that_is_slower_than_a_request(desk: Desk, plain: Server) -> None:
+async def test_command_waits_for_a_plugin_that_is_slower_than_a_request(desk: TransportFactory, plain: Server) -> None:
     go = desk.folder / "go"
     os.mkfifo(go)
     script = desk.script("plugin", f"open({str(go)!r}).read()\nprint({credential(token=TOKEN)!r})")
@@ -184,13 +188,15 @@ async def test_command_waits_for_a_plugin_that_is_slower_than_a_request(desk: De
     assert "credentials" not in (await checking).reached.text
 
 
-async def test_failed_plugin_is_quoted_in_full(desk: Desk) -> None:
+async def test_failed_plugin_is_quoted_in_full(desk: TransportFactory) -> None:
     script = desk.script("plugin", "import sys; sys.exit('Your session has expired.\\nRun: cloud login\\nexit 1')")
     with pytest.raises(Unauthorised, match=r"Your session has expired\. Run: cloud login exit 1"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 
-async def test_plugin_that_waits_for_a_sign_in_is_quoted(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_plugin_that_waits_for_a_sign_in_is_quoted(
+    desk: TransportFactory, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def until_prompt(stream, content, _name):
         """Let the time run out as soon as the plugin has printed a line."""
         content += await stream.readline()

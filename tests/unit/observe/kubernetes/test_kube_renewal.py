@@ -5,7 +5,7 @@ import datetime as dt
 
 import pytest
 from support.kubernetes.apiserver import Server
-from support.kubernetes.desk import TOKEN, Desk, credential, list_pods, plugin
+from support.kubernetes.transports import TOKEN, TransportFactory, credential, list_pods, plugin
 
 from monitor.model.errors import Unauthorised, Unreachable
 from monitor.model.settings import ClusterAccess
@@ -15,7 +15,7 @@ from monitor.sim.server import held_port
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_401_is_answered_with_fresh_credentials_once(desk: Desk, plain: Server) -> None:
+async def test_a_401_is_answered_with_fresh_credentials_once(desk: TransportFactory, plain: Server) -> None:
     counter = desk.folder / "count"
     text = f"f = open({str(counter)!r}, 'a+'); f.write('x'); f.flush(); f.seek(0); n = len(f.read())\n"
     text += f"print({credential(token='TOKEN-')!r}.replace('TOKEN-', f'token-{{n}}'))"
@@ -33,7 +33,7 @@ async def test_a_401_is_answered_with_fresh_credentials_once(desk: Desk, plain: 
 
 
 async def test_credential_is_renewed_before_it_expires(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(credentials, "_SKEW", 0.0)
     soon = dt.datetime.now(dt.UTC) - dt.timedelta(seconds=1)
@@ -47,7 +47,7 @@ async def test_credential_is_renewed_before_it_expires(
 
 
 async def test_failing_plugin_does_not_discard_a_valid_credential(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(credentials, "_SKEW", 0.0)  # So that it is due at once.
     ended = dt.datetime.now(dt.UTC) - dt.timedelta(seconds=1)
@@ -62,7 +62,7 @@ async def test_failing_plugin_does_not_discard_a_valid_credential(
         await list_pods(transport)
 
 
-async def test_a_rotated_kubeconfig_is_read_again(desk: Desk, plain: Server) -> None:
+async def test_a_rotated_kubeconfig_is_read_again(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": "old"})
     plain.tokens = {"old"}
     assert (await list_pods(transport)).status == 200
@@ -71,7 +71,7 @@ async def test_a_rotated_kubeconfig_is_read_again(desk: Desk, plain: Server) -> 
     assert (await list_pods(transport)).status == 200
 
 
-async def test_a_cluster_that_has_moved_is_found(desk: Desk, plain: Server) -> None:
+async def test_a_cluster_that_has_moved_is_found(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": f"http://127.0.0.1:{held_port()}"}, {"token": TOKEN})
     with pytest.raises(Unreachable):
         await list_pods(transport)
@@ -79,7 +79,7 @@ async def test_a_cluster_that_has_moved_is_found(desk: Desk, plain: Server) -> N
     assert (await list_pods(transport)).status == 200
 
 
-async def test_half_written_kubeconfig_keeps_the_current_credentials(desk: Desk, plain: Server) -> None:
+async def test_half_written_kubeconfig_keeps_the_current_credentials(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     assert (await list_pods(transport)).status == 200
     (desk.folder / "config").write_text("apiVersion: v1\nusers: [", "utf-8")
@@ -88,7 +88,7 @@ async def test_half_written_kubeconfig_keeps_the_current_credentials(desk: Desk,
         assert (await list_pods(transport)).status == 200
 
 
-async def test_fixed_kubeconfig_is_picked_up_without_a_restart(desk: Desk, plain: Server) -> None:
+async def test_fixed_kubeconfig_is_picked_up_without_a_restart(desk: TransportFactory, plain: Server) -> None:
     access = ClusterAccess("west", kubeconfig=str(desk.folder / "config"))
     transport = desk.connect(access)
     with pytest.raises(Unauthorised):
@@ -98,7 +98,7 @@ async def test_fixed_kubeconfig_is_picked_up_without_a_restart(desk: Desk, plain
     assert (await list_pods(transport)).status == 200
 
 
-async def test_a_secret_that_the_kubelet_renews_is_read_again(desk: Desk, plain: Server) -> None:
+async def test_a_secret_that_the_kubelet_renews_is_read_again(desk: TransportFactory, plain: Server) -> None:
     """A mounted Secret is a link to a link to a folder that is swapped atomically, keeping name and maybe size."""
     desk.write({"server": plain.url}, {"token": "token-1"})
     config, folder = desk.folder / "config", desk.folder

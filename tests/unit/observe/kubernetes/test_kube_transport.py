@@ -5,7 +5,7 @@ from contextlib import AsyncExitStack
 
 import pytest
 from support.kubernetes.apiserver import LIST, Server
-from support.kubernetes.desk import HURRY, PODS, TOKEN, Desk, list_pods
+from support.kubernetes.transports import HURRY, PODS, TOKEN, TransportFactory, list_pods
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.settings import ClusterAccess
@@ -17,18 +17,18 @@ from monitor.observe.kubernetes.transport import KubeTransport
 pytestmark = pytest.mark.anyio
 
 
-async def test_connecting_reads_and_opens_nothing(desk: Desk) -> None:
+async def test_connecting_reads_and_opens_nothing(desk: TransportFactory) -> None:
     desk.connect(ClusterAccess("west", kubeconfig="/nowhere/at/all"))
 
 
-async def test_connections_are_reused_and_limited(desk: Desk, plain: Server) -> None:
+async def test_connections_are_reused_and_limited(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     for _ in range(3):
         await asyncio.gather(*(list_pods(transport) for _ in range(12)))
     assert len(plain.connections) <= CONNECTIONS
 
 
-async def test_a_request_is_sent_again_once_after_a_reset(desk: Desk, plain: Server) -> None:
+async def test_a_request_is_sent_again_once_after_a_reset(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     plain.resets = 1
     assert (await list_pods(transport)).body == LIST
@@ -39,7 +39,7 @@ async def test_a_request_is_sent_again_once_after_a_reset(desk: Desk, plain: Ser
 
 
 async def test_extra_connections_from_slow_responses_are_not_kept_in_use(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connection, "_MOMENT", 0.0)
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
@@ -56,7 +56,7 @@ async def test_extra_connections_from_slow_responses_are_not_kept_in_use(
     assert len(plain.connections) == 1
 
 
-async def test_a_closed_transport_stays_closed(desk: Desk, plain: Server) -> None:
+async def test_a_closed_transport_stays_closed(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     await list_pods(transport)
     await transport.close()
@@ -66,7 +66,7 @@ async def test_a_closed_transport_stays_closed(desk: Desk, plain: Server) -> Non
     assert caught.value.cause is UnknownCause.LOCAL
 
 
-async def test_the_token_is_in_no_repr(desk: Desk, plain: Server) -> None:
+async def test_the_token_is_in_no_repr(desk: TransportFactory, plain: Server) -> None:
     access = ClusterAccess("west", kubeconfig=desk.write({"server": plain.url}, {"token": TOKEN}))
     endpoint = await credentials.load(access)
     assert endpoint.headers == (("Authorization", f"Bearer {TOKEN}"),)
@@ -82,7 +82,7 @@ async def lines_of(transport: KubeTransport, *, limit_bytes: int = 1_000_000) ->
         return [line async for line in stream.lines]
 
 
-async def test_lines_are_streamed_as_they_arrive(desk: Desk, plain: Server) -> None:
+async def test_lines_are_streamed_as_they_arrive(desk: TransportFactory, plain: Server) -> None:
     plain.lines = asyncio.Queue()
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     async with transport.stream(PODS, {"watch": "true"}) as stream:
@@ -99,27 +99,27 @@ async def test_lines_are_streamed_as_they_arrive(desk: Desk, plain: Server) -> N
     assert plain.seen == [(f"{PODS}?watch=true", f"Bearer {TOKEN}", "")]
 
 
-async def test_a_last_line_without_a_break_is_a_line(desk: Desk, plain: Server) -> None:
+async def test_a_last_line_without_a_break_is_a_line(desk: TransportFactory, plain: Server) -> None:
     plain.body = b"one\ntwo"
     assert await lines_of(desk.open({"server": plain.url}, {"token": TOKEN})) == [b"one", b"two"]
 
 
 @pytest.mark.parametrize("status", [302, 401, 403, 410, 429, 500])
-async def test_refusal_is_returned_with_its_body(desk: Desk, plain: Server, status: int) -> None:
+async def test_refusal_is_returned_with_its_body(desk: TransportFactory, plain: Server, status: int) -> None:
     plain.status, plain.body = status, b'{"kind":"Status"}'
     async with desk.open({"server": plain.url}, {"token": TOKEN}).stream(PODS, {}) as stream:
         assert (stream.status, stream.body, [line async for line in stream.lines]) == (status, plain.body, [])
         assert stream.answer.status == status
 
 
-async def test_a_stream_that_is_too_long_is_cut(desk: Desk, plain: Server) -> None:
+async def test_a_stream_that_is_too_long_is_cut(desk: TransportFactory, plain: Server) -> None:
     plain.body = b"x\n" * 50_000
     with pytest.raises(Transient, match="stream exceeds 1000 bytes") as caught:
         await lines_of(desk.open({"server": plain.url}, {"token": TOKEN}), limit_bytes=1000)
     assert caught.value.cause is UnknownCause.UNREADABLE
 
 
-async def test_endless_line_is_cut(desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_endless_line_is_cut(desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "LINE_LIMIT", 10_000)
     plain.body = b"x" * 500_000
     with pytest.raises(Transient, match="line exceeds 10000 bytes"):
@@ -127,7 +127,7 @@ async def test_endless_line_is_cut(desk: Desk, plain: Server, monkeypatch: pytes
 
 
 async def test_large_answers_share_one_budget_and_small_ones_are_read(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connection, "_LARGE", 1_000)
     monkeypatch.setattr(connection, "DEFAULT_LIMIT", 100_000)
@@ -142,13 +142,13 @@ async def test_large_answers_share_one_budget_and_small_ones_are_read(
     assert list(connection._large) == [0]
 
 
-async def test_a_stream_that_does_not_begin_is_unreachable(desk: Desk, plain: Server) -> None:
+async def test_a_stream_that_does_not_begin_is_unreachable(desk: TransportFactory, plain: Server) -> None:
     plain.hang = True
     with pytest.raises(Unreachable, match="no response within"):
         await lines_of(desk.open({"server": plain.url}, {"token": TOKEN}, HURRY))
 
 
-async def test_a_stream_may_last_longer_than_a_request(desk: Desk, plain: Server) -> None:
+async def test_a_stream_may_last_longer_than_a_request(desk: TransportFactory, plain: Server) -> None:
     plain.lines = asyncio.Queue()
     async with desk.open({"server": plain.url}, {"token": TOKEN}, HURRY).stream(PODS, {}) as stream:
         with pytest.raises(TimeoutError):
@@ -156,7 +156,7 @@ async def test_a_stream_may_last_longer_than_a_request(desk: Desk, plain: Server
                 await anext(stream.lines)
 
 
-async def test_a_broken_stream_is_reported(desk: Desk, plain: Server) -> None:
+async def test_a_broken_stream_is_reported(desk: TransportFactory, plain: Server) -> None:
     plain.lines = asyncio.Queue()
     async with desk.open({"server": plain.url}, {"token": TOKEN}).stream(PODS, {}) as stream:
         plain.lines.put_nowait(None)
@@ -164,7 +164,9 @@ async def test_a_broken_stream_is_reported(desk: Desk, plain: Server) -> None:
             await anext(stream.lines)
 
 
-async def test_leaving_a_stream_disconnects_and_streams_do_not_block_requests(desk: Desk, plain: Server) -> None:
+async def test_leaving_a_stream_disconnects_and_streams_do_not_block_requests(
+    desk: TransportFactory, plain: Server
+) -> None:
     plain.lines = asyncio.Queue()
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     async with AsyncExitStack() as stack:
@@ -177,13 +179,13 @@ async def test_leaving_a_stream_disconnects_and_streams_do_not_block_requests(de
         assert [line async for line in stream.lines] == [LIST]
 
 
-async def test_readers_own_exception_propagates_unchanged(desk: Desk, plain: Server) -> None:
+async def test_readers_own_exception_propagates_unchanged(desk: TransportFactory, plain: Server) -> None:
     with pytest.raises(ValueError, match="mine"):
         async with desk.open({"server": plain.url}, {"token": TOKEN}).stream(PODS, {}):
             raise ValueError("mine")
 
 
-async def test_a_closed_transport_opens_no_stream(desk: Desk, plain: Server) -> None:
+async def test_a_closed_transport_opens_no_stream(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     await transport.close()
     with pytest.raises(Transient, match="closed"):

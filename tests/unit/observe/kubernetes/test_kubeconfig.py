@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from support.kubernetes.apiserver import Server, write_kubeconfig
-from support.kubernetes.desk import TOKEN, Desk, list_pods
+from support.kubernetes.transports import TOKEN, TransportFactory, list_pods
 
 from monitor.model.errors import Unauthorised
 from monitor.model.settings import ClusterAccess
@@ -116,7 +116,9 @@ UNUSABLE = {
 
 
 @pytest.mark.parametrize(("text", "complaint"), UNUSABLE.values(), ids=UNUSABLE)
-async def test_an_unusable_kubeconfig_is_one_clear_line(desk: Desk, text: str | None, complaint: str) -> None:
+async def test_an_unusable_kubeconfig_is_one_clear_line(
+    desk: TransportFactory, text: str | None, complaint: str
+) -> None:
     path = desk.folder / "config"
     if text is not None:
         path.write_text(text, "utf-8")
@@ -129,7 +131,7 @@ async def test_an_unusable_kubeconfig_is_one_clear_line(desk: Desk, text: str | 
 
 
 async def test_files_are_merged_and_the_first_one_wins(
-    desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch
+    desk: TransportFactory, plain: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     first, second, empty = desk.folder / "first", desk.folder / "second", desk.folder / "empty"
     empty.touch()
@@ -143,7 +145,7 @@ async def test_files_are_merged_and_the_first_one_wins(
         await list_pods(desk.connect(ClusterAccess("west", context="north")))
 
 
-async def test_paths_in_a_symlinked_kubeconfig_are_relative_to_the_link(desk: Desk, plain: Server) -> None:
+async def test_paths_in_a_symlinked_kubeconfig_are_relative_to_the_link(desk: TransportFactory, plain: Server) -> None:
     for name, text in {"real": "wrong", "linked": TOKEN}.items():
         (desk.folder / name).mkdir()
         (desk.folder / name / "token").write_text(text, "utf-8")
@@ -153,7 +155,7 @@ async def test_paths_in_a_symlinked_kubeconfig_are_relative_to_the_link(desk: De
     assert (await list_pods(desk.connect(access))).status == 200
 
 
-async def test_a_named_file_is_one_file_whatever_its_name(desk: Desk, plain: Server) -> None:
+async def test_a_named_file_is_one_file_whatever_its_name(desk: TransportFactory, plain: Server) -> None:
     path = write_kubeconfig(desk.folder / "arn:aws:eks:west", {"server": plain.url}, {"token": TOKEN})
     assert (await list_pods(desk.connect(ClusterAccess("west", kubeconfig=path)))).status == 200
 
@@ -169,13 +171,13 @@ async def test_a_named_file_is_one_file_whatever_its_name(desk: Desk, plain: Ser
     ids=" and ".join,
 )
 async def test_two_credentials_have_the_same_precedence_as_in_kubectl(
-    desk: Desk, plain: Server, user: dict[str, Any]
+    desk: TransportFactory, plain: Server, user: dict[str, Any]
 ) -> None:
     (desk.folder / "token").write_text(TOKEN, "utf-8")
     assert (await list_pods(desk.open({"server": plain.url}, user))).status == 200
 
 
-async def test_kubeconfigs_whose_read_hangs_do_not_block_others(desk: Desk, plain: Server) -> None:
+async def test_kubeconfigs_whose_read_hangs_do_not_block_others(desk: TransportFactory, plain: Server) -> None:
     """A pipe simulates a file on a network drive that goes away and eventually comes back."""
     pipes = [desk.folder / f"pipe-{number}" for number in range(8)]
     for pipe in pipes:
@@ -188,7 +190,7 @@ async def test_kubeconfigs_whose_read_hangs_do_not_block_others(desk: Desk, plai
     assert {answer.status for answer in await asyncio.gather(*hanging)} == {200}
 
 
-async def test_a_kubeconfig_that_hangs_later_holds_up_one_request(desk: Desk, plain: Server) -> None:
+async def test_a_kubeconfig_that_hangs_later_holds_up_one_request(desk: TransportFactory, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     assert (await list_pods(transport)).status == 200
     content = (desk.folder / "config").read_bytes()

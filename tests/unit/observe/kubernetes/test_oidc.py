@@ -10,7 +10,7 @@ import jwt
 import pytest
 from aiohttp import encode_basic_auth, web
 from support.kubernetes.apiserver import Pair, Server, make_pair, server_tls
-from support.kubernetes.desk import Desk, list_pods
+from support.kubernetes.transports import TransportFactory, list_pods
 
 from monitor.model.errors import Unauthorised
 from monitor.observe.kubernetes import credentials
@@ -79,7 +79,7 @@ def user(provider: Provider, **more: str) -> dict[str, Any]:
     return {"auth-provider": {"name": "oidc", "config": config | more}}
 
 
-async def test_a_valid_token_is_used_as_it_is(desk: Desk, plain: Server) -> None:
+async def test_a_valid_token_is_used_as_it_is(desk: TransportFactory, plain: Server) -> None:
     token = id_token(3600.0)
     plain.tokens = {token}
     config = {"name": "oidc", "config": {"id-token": token}}
@@ -88,7 +88,7 @@ async def test_a_valid_token_is_used_as_it_is(desk: Desk, plain: Server) -> None
 
 @pytest.mark.parametrize("secret_in_form", [False, True])
 async def test_clusters_of_one_user_renew_a_token_once(
-    desk: Desk, plain: Server, authority: Pair, provider: Provider, *, secret_in_form: bool
+    desk: TransportFactory, plain: Server, authority: Pair, provider: Provider, *, secret_in_form: bool
 ) -> None:
     provider.secret_in_form = secret_in_form
     (desk.folder / "ca.pem").write_bytes(authority.certificate)
@@ -101,7 +101,9 @@ async def test_clusters_of_one_user_renew_a_token_once(
     assert provider.renewals == 2, "with the refresh token that came with the first renewal"
 
 
-async def test_nothing_is_sent_to_a_provider_that_is_not_trusted(desk: Desk, plain: Server, provider: Provider) -> None:
+async def test_nothing_is_sent_to_a_provider_that_is_not_trusted(
+    desk: TransportFactory, plain: Server, provider: Provider
+) -> None:
     (desk.folder / "ca.pem").write_bytes(make_pair("another authority").certificate)
     with pytest.raises(Unauthorised, match=r"token refresh failed: .*certificate verify failed"):
         await list_pods(desk.open({"server": plain.url}, user(provider)))
@@ -112,7 +114,7 @@ async def test_nothing_is_sent_to_a_provider_that_is_not_trusted(desk: Desk, pla
     ("refresh", "complaint"), [("", "there is no refresh-token"), ("hunter2", "token refresh failed: 40")]
 )
 async def test_provider_that_issues_no_token_gives_a_one_line_error(
-    desk: Desk, plain: Server, authority: Pair, provider: Provider, refresh: str, complaint: str
+    desk: TransportFactory, plain: Server, authority: Pair, provider: Provider, refresh: str, complaint: str
 ) -> None:
     (desk.folder / "ca.pem").write_bytes(authority.certificate)
     with pytest.raises(Unauthorised, match=f"context 'west': .*{complaint}") as caught:

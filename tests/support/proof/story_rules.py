@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import initialize, rule
 from support.proof.beginnings import FAILURES
 from support.proof.holds import HOLDS
-from support.proof.judged_system import CLUSTERS, POOL, Fate
+from support.proof.judged_system import CLUSTERS, POOL, RequestOutcome
 from support.proof.stories import TIMEOUT, Story
 
 from monitor.metrics import render
@@ -24,7 +24,10 @@ from monitor.onboard.check.time_to_switch import terms
 CLUSTER = st.sampled_from(CLUSTERS)
 PROCESS = st.sampled_from(["a", "b"])
 LATE = st.sampled_from([2.0, 9.0, 25.0])
-FATES = st.lists(st.tuples(st.sampled_from([fate for fate in Fate if fate is not Fate.REFUSED]), LATE), max_size=2)
+FATES = st.lists(
+    st.tuples(st.sampled_from([fate for fate in RequestOutcome if fate is not RequestOutcome.REFUSED]), LATE),
+    max_size=2,
+)
 DOOM = st.sampled_from([None, None, Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING])
 LOAD: Mapping[str, Mapping[str, Any]] = {"nodes_full": {"runners": 1}}
 """Faults that make a member slow without stopping it, with their arguments."""
@@ -77,7 +80,7 @@ AT_GITHUB: dict[str, dict[str, Any]] = {
 }
 
 
-class Mishaps(Story):
+class RandomFaults(Story):
     """Faults of clusters, GitHub and requests, and manual changes."""
 
     @rule(kind=st.sampled_from(sorted(FAILURES | {"api_unreachable"})), cluster=CLUSTER)
@@ -92,8 +95,8 @@ class Mishaps(Story):
     def all_is_healed(self) -> None:
         self.it.heal()
 
-    @rule(fate=st.sampled_from(list(Fate)), late=LATE)
-    def next_request(self, fate: Fate, late: float) -> None:
+    @rule(fate=st.sampled_from(list(RequestOutcome)), late=LATE)
+    def next_request(self, fate: RequestOutcome, late: float) -> None:
         self.it.fates = [*self.it.fates[-2:], (fate, late)]
 
     @rule(cluster=CLUSTER)
@@ -113,7 +116,7 @@ class Failovers(Story):
     """The main story: the active member becomes unhealthy, and the pool fails over."""
 
     @rule(kind=st.sampled_from(sorted(FAILURES)), fates=FATES, doom=DOOM)
-    def what_serves_is_left(self, kind: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def what_serves_is_left(self, kind: str, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         self.do(self.leave(kind, fates, doom))
 
     @rule(kind=st.sampled_from(sorted(FAILURES)))
@@ -123,12 +126,16 @@ class Failovers(Story):
     @rule(late=LATE)
     def the_target_is_refused(self, late: float) -> None:
         """GitHub refuses the first request, so the switch rolls back."""
-        self.do(self.leave("region_dark", [(Fate.REFUSED, late)], Phase.ROLLING_BACK))
+        self.do(self.leave("region_dark", [(RequestOutcome.REFUSED, late)], Phase.ROLLING_BACK))
 
     @rule(late=LATE)
     def the_source_is_refused(self, late: float) -> None:
         """GitHub refuses the second request, so the switch needs an operator until the request succeeds."""
-        self.do(self.leave("region_dark", [(Fate.DELIVERED, late), (Fate.REFUSED, late)], Phase.NEEDS_HUMAN))
+        self.do(
+            self.leave(
+                "region_dark", [(RequestOutcome.DELIVERED, late), (RequestOutcome.REFUSED, late)], Phase.NEEDS_HUMAN
+            )
+        )
 
     @rule(seconds=st.sampled_from([10.0, 40.0]))
     def a_fault_is_over_soon(self, seconds: float) -> None:
@@ -147,7 +154,7 @@ class Failovers(Story):
 
         self.do(scenario())
 
-    async def leave(self, kind: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+    async def leave(self, kind: str, fates: Sequence[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         system = self.it
         if not await self.calm():
             return
@@ -187,10 +194,10 @@ class Failovers(Story):
         return mode is Mode.AUTO and all(pause.until <= now for pause in await self.it.store.pauses())
 
 
-class Left(Failovers):
+class FailoverWithFaults(Failovers):
     """A failover with the given request faults, and a crash in the given phase."""
 
-    def __init__(self, policy: Mapping[str, object], fates: Sequence[Fate], doom: Phase | None) -> None:
+    def __init__(self, policy: Mapping[str, object], fates: Sequence[RequestOutcome], doom: Phase | None) -> None:
         super().__init__(policy)
         self.fates, self.doom = [(fate, 25.0) for fate in fates], doom
 
@@ -200,7 +207,7 @@ class Left(Failovers):
         self.do(self.leave("region_dark", self.fates, self.doom))
 
 
-class PutBack(Story):
+class TargetClosedMidSwitch(Story):
     """A failover during which a user closes the target again before the source is closed."""
 
     @initialize()
@@ -232,10 +239,10 @@ class Overflowing(Failovers):
             self.do(self.overflows(self.cause, [], self.doom))
 
     @rule(cause=st.sampled_from(sorted(FAILURES)), fates=FATES, doom=DOOM)
-    def the_standby_opens(self, cause: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def the_standby_opens(self, cause: str, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         self.do(self.overflows(cause, fates, doom))
 
-    async def overflows(self, cause: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+    async def overflows(self, cause: str, fates: Sequence[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         """Start a fault, and end it once the standby is open or, under load, the active member is shed."""
         system = self.it
         if not await self.calm():
@@ -253,15 +260,15 @@ class Overflowing(Failovers):
         await self.calm()
 
 
-class People(Story):
+class OperatorRequests(Story):
     """Operators' requests with every verb, and faults during their switches."""
 
     @rule(verb=st.sampled_from([Verb.SWITCHOVER, Verb.FAILOVER, Verb.DRILL]), fates=FATES, doom=DOOM)
-    def a_person_moves_it(self, verb: Verb, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def a_person_moves_it(self, verb: Verb, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         self.do(self.moved(verb, fates, doom))
 
     @rule(first=st.sampled_from([Verb.SWITCHOVER, Verb.FAILOVER]), fates=FATES, doom=DOOM)
-    def and_takes_it_back(self, first: Verb, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def and_takes_it_back(self, first: Verb, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         self.do(self.taken_back(first, fates, doom))
 
     @rule(doom=st.sampled_from([None, Phase.ROLLING_BACK]), seconds=st.sampled_from([5.0, 20.0, 60.0]))
@@ -282,7 +289,7 @@ class People(Story):
         self.do(scenario())
 
     @rule(fates=FATES, doom=DOOM)
-    def drains_and_resumes_the_standby(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def drains_and_resumes_the_standby(self, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         """Drain the standby, and resume it."""
 
         async def scenario() -> None:
@@ -302,7 +309,7 @@ class People(Story):
         self.do(self.drained(doom))
 
     @rule(fates=FATES, doom=DOOM)
-    def opens_an_overflow_and_ends_it(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+    def opens_an_overflow_and_ends_it(self, fates: list[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         self.do(self.overflowed(fates, doom))
 
     @rule(cluster=CLUSTER)
@@ -325,7 +332,7 @@ class People(Story):
         self.do(self.it.ask(verb, until=str(self.it.clock.now() + 600), reason="a test"))
         self.do(self.it.run(5))
 
-    async def taken_back(self, first: Verb, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+    async def taken_back(self, first: Verb, fates: Sequence[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         done = await self.moved(first, [], None)
         if done is None:
             return
@@ -336,7 +343,7 @@ class People(Story):
         self.it.fates, self.it.store.doomed = list(fates), doom
         await self.answered(verb, done.id)
 
-    async def overflowed(self, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+    async def overflowed(self, fates: Sequence[tuple[RequestOutcome, float]], doom: Phase | None) -> None:
         if not await self.calm():
             return
         for verb in (Verb.OVERFLOW, Verb.OVERFLOW_END):
@@ -352,7 +359,9 @@ class People(Story):
         await self.answered(Verb.RESUME, member, reason="a test", force="true")
         self.it.judge.forced = bool(await self.it.store.running())
 
-    async def moved(self, verb: Verb, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> Intent | None:
+    async def moved(
+        self, verb: Verb, fates: Sequence[tuple[RequestOutcome, float]], doom: Phase | None
+    ) -> Intent | None:
         """Request a switch, and return it once it has ended; None if it did not get that far."""
         if not await self.calm():
             return None
@@ -378,7 +387,7 @@ class People(Story):
         self.it.tally[f"asked: {verb} {found.code or 'no answer'}"] += 1
 
 
-class Asked(People):
+class Asked(OperatorRequests):
     """An operator sends one kind of request, without any faults."""
 
     def __init__(self, verb: Verb) -> None:
@@ -401,7 +410,7 @@ class Asked(People):
                 self.do(self.moved(verb, [], None))
 
 
-class Held(Processes):
+class BlockedSwitch(Processes):
     """One block prevents a wanted switch, whatever happens to the processes, and the daemon reports the block."""
 
     def __init__(self, code: BlockCode) -> None:
@@ -428,7 +437,7 @@ class Held(Processes):
         assert f'code="{self.code}"' in render(leader.status).text.decode(), "L7: no metric reports it"
 
 
-class Returning(Story):
+class AutoFailback(Story):
     """The daemon fails back automatically once the failed member has been healthy for long enough."""
 
     @initialize()

@@ -21,7 +21,7 @@ PODS = "/api/v1/pods"
 
 
 @dataclass
-class Desk:
+class TransportFactory:
     """Opens transports from kubeconfigs in a folder and closes them at the end."""
 
     folder: Path
