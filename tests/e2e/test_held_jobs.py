@@ -11,14 +11,11 @@ from monitor.sim.webhooks import Webhooks
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-@pytest.mark.parametrize("by_webhooks", [True, False])
-async def test_held_job_does_not_confirm_an_outage(tmp_path: Path, *, by_webhooks: bool) -> None:
-    """The cluster works. Only the daemon can't reach its API, in a night without jobs."""
+async def test_webhook_of_a_held_job_does_not_confirm_an_outage(tmp_path: Path) -> None:
+    """The cluster works, but its API is unreachable. Scenario F2c covers the same with a sentinel repository."""
     (tmp_path / "hook").write_text("planted0secret\n")
-    changes = {"webhook": {"secret_file": "hook"}} if by_webhooks else {}
-    rig = Rig(tmp_path, interval=0, sentinels=() if by_webhooks else ("web",), changes=changes)
-    if by_webhooks:
-        Webhooks(rig.world.github, rig.daemon.webhooks["acme"].take, delay=20.0)
+    rig = Rig(tmp_path, interval=0, sentinels=(), changes={"webhook": {"secret_file": "hook"}})
+    Webhooks(rig.world.github, rig.daemon.webhooks["acme"].take, delay=20.0)
     await rig.run(SETTLED)
     rig.world.faults.start("job_held", label="linux")
     await rig.run(60)

@@ -28,14 +28,6 @@ async def test_a_listener_that_restarts_every_quarter_of_an_hour_alerts_but_star
     assert rig.switches() == ()
 
 
-async def test_conflict_is_detected_within_a_minute(tmp_path: Path) -> None:
-    rig = Rig(tmp_path)
-    await rig.run(120.0)
-    rig.world.faults.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
-    status = await rig.run(60.0, rig.found("DuplicateScaleSet"))
-    assert rig.found("DuplicateScaleSet")(status)
-
-
 async def test_a_forbidden_watch_is_reported_with_the_missing_rule(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(120.0)

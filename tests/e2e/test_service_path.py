@@ -41,7 +41,7 @@ async def test_actions_service_confirms_that_runners_do_not_start(tmp_path: Path
         for finding in rig.status.assessment.findings:
             if finding.code == "RunnersPending" and finding.subject.name == f"linux@{HOME}":
                 paths.update(finding.paths)
-        return {SignalPath.KUBERNETES, Way.SERVICE} <= paths
+        return {SignalPath.KUBERNETES, SignalPath.SERVICE} <= paths
 
     await rig.run(1200.0, confirmed)
 
