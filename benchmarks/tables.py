@@ -10,7 +10,7 @@ from rich.box import MARKDOWN
 from rich.console import Console
 from rich.table import Table
 
-_WIDTH = 170
+_WIDTH = 250
 
 
 def machine() -> str:
