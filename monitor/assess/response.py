@@ -127,7 +127,7 @@ TABLE: tuple[Row, ...] = (
     ),
     Row(
         _STALLED,
-        "for `pending_after`, while at least half of the runners are missing",
+        "for `pending_after`, while runners are being lost or half of them are missing",
         lambda it: _stopped(it) and not it.flow.holding,
         _ON_FAILURE,
         failover=Failover.YES,

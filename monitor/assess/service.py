@@ -19,7 +19,8 @@ class JobFlow:
         overdue: whether a job has waited for ``queue_age``; it stays so until the longest wait has halved.
         down_since: since when its cluster, controller or listener is gone and no job has started; None if all are
             there. ``down_for`` is until the reading.
-        holding: whether most of the wanted runners run, so it is only out of capacity.
+        holding: whether most of the wanted runners run and none was lost, so it is only out of capacity. A member
+            that is losing runners gets help sooner (scenario K35).
     """
 
     readable: bool = False
