@@ -104,7 +104,12 @@ def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float |
 
 
 def after_search(
-    intent: Intent, found: Sequence[StrandedJob], unread: Collection[Run], unknown: Sequence[str], now: float
+    intent: Intent,
+    found: Sequence[StrandedJob],
+    unread: Collection[Run],
+    unknown: Sequence[str],
+    now: float,
+    undecided: Collection[int] = (),
 ) -> LeftBehind:
     """Return the stranded jobs of a switch after another search.
 
@@ -114,9 +119,10 @@ def after_search(
         unread: runs that could not be read; their jobs keep their state.
         unknown: what could not be found out.
         now: time of the search.
+        undecided: ids of the queued jobs that may be stranded, or may still start.
     """
     before = intent.stranded or LeftBehind(now)
-    jobs = {job.id: _still(job, unread, now) for job in before.jobs} | {job.id: job for job in found}
+    jobs = {job.id: _still(job, unread, undecided, now) for job in before.jobs} | {job.id: job for job in found}
     ranked = sorted(jobs.values(), key=lambda job: (job.freed_at is not None, job.superseded, job.since, job.id))
     kept, rest = ranked[:MOST_JOBS], ranked[MOST_JOBS:]
     lines = unknown[:MOST_LINES]
@@ -128,6 +134,7 @@ def after_search(
         more=max(before.more, len(rest)),
         unknown=tuple(lines),
         unlisted=sum(job.freed_at is None and not job.superseded for job in rest),
+        undecided=len(undecided),
     )
 
 
@@ -136,7 +143,11 @@ def worth_storing(before: LeftBehind | None, after: LeftBehind) -> bool:
     return before is None or after.at - before.at >= STORED_EVERY or replace(after, at=before.at) != before
 
 
-def _still(job: StrandedJob, unread: Collection[Run], now: float) -> StrandedJob:
-    """Return a job that was not found again: no longer stranded, unless its run could not be read."""
-    gone = job.freed_at is None and (job.repository, job.run_id) not in unread
-    return replace(job, freed_at=now) if gone else job
+def _still(job: StrandedJob, unread: Collection[Run], undecided: Collection[int], now: float) -> StrandedJob:
+    """Return a job that was not found again: no longer stranded, unless its run could not be read.
+
+    An undecided one is still waiting, so it is freed again when it leaves the queue (scenario K35).
+    """
+    if (job.repository, job.run_id) in unread or (job.freed_at is not None and job.may_start == (job.id in undecided)):
+        return job
+    return replace(job, freed_at=now, may_start=job.id in undecided)

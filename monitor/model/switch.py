@@ -33,6 +33,7 @@ class StrandedJob:
         superseded: whether a newer run has replaced its run, so that it is no longer needed.
         singly: whether it has to be re-run alone, because another job of its run has failed.
         cancel_only: whether its run can't be re-run and has to be started again, as one of the merge queue.
+        may_start: whether it is still queued after it was freed, because its member has started other jobs.
     """
 
     id: int
@@ -53,6 +54,7 @@ class StrandedJob:
     superseded: bool = False
     singly: bool = False
     cancel_only: bool = False
+    may_start: bool = False
 
     @property
     def lost(self) -> bool:

@@ -119,11 +119,11 @@ class _Sources:
     def record(self, before: PoolJobs, reruns: Sequence[RescuedRun]) -> PoolJobs:
         opened = [member for member in self.pool.members if member.cluster in self.open]
         named = self._named() if self.switches else []
-        stranded = [job for job in named if job.state is JobState.STRANDED]
-        queued = sorted(self._unnamed(stranded, before), key=_since)
+        left_behind = [job for job in named if job.state is not JobState.LOST]
+        queued = sorted(self._unnamed(left_behind, before), key=_since)
         again = list(self._being_rerun(reruns, named)) if reruns else []
         # The re-runs are among the jobs without a name, as far as GitHub has assigned them.
-        waiting = sorted([*stranded, *again, *queued[len(again) :]], key=_since)
+        waiting = sorted([*left_behind, *again, *queued[len(again) :]], key=_since)
         if blocked := self._blocked(waiting):
             waiting = sorted([*waiting, *blocked], key=_since)
         lost = [job for job in named if job.state is JobState.LOST]
@@ -173,14 +173,12 @@ class _Sources:
                 yield UnfinishedJob(min(run.members), JobState.QUEUED, first.get((run.id, name), run.since))
 
     def _named(self) -> list[UnfinishedJob]:
-        """Return the stranded and the lost jobs. One that was re-run and is stranded again keeps its first time."""
+        """Return the unfinished jobs that were found. One that was re-run and is stranded again keeps its time."""
         found, first, now = self._found(), self._first_attempts(), self.assessment.at
         jobs = [
-            UnfinishedJob(
-                job.member, JobState.LOST if job.lost else JobState.STRANDED, first[job.run_id, job.name], job
-            )
+            UnfinishedJob(job.member, state, first[job.run_id, job.name], job)
             for job in found
-            if _needs_rerun(job, now)
+            if (state := _state_of(job, now))
         ]
         # Of the jobs beyond the stored ones only the number is known. They are newer, and may be in any of the pools.
         fullest = max(self._searches(), key=lambda left: left.unlisted, default=None)
@@ -199,7 +197,7 @@ class _Sources:
         closed = {name for switch in unsure for name in shut_members(switch)}
         return frozenset(one.name for one in self.pool.members if one.name in closed and one.cluster not in self.open)
 
-    def _unnamed(self, stranded: Sequence[UnfinishedJob], before: PoolJobs) -> Iterator[UnfinishedJob]:
+    def _unnamed(self, left_behind: Sequence[UnfinishedJob], before: PoolJobs) -> Iterator[UnfinishedJob]:
         """Yield the jobs that only the readings of the clusters and of GitHub show."""
         closed = {name for switch in self.switches for name in shut_members(switch)}
         if self.state is not None:
@@ -209,14 +207,14 @@ class _Sources:
             flow = self._flow(member)
             if (member.cluster in self.open or member.name in closed) and (flow.backlog or flow.queued):
                 by_queue[member.queue_name].append(member)
-        named = Counter(job.member for job in stranded)
+        named = Counter(job.member for job in left_behind)
         for members in by_queue.values():
             counts = self._beyond(named, members)
             # GitHub does not show which scale set has a queued job, so all members that can take it report it.
             longest = max(members, key=self._listed)
             listed = self._listed(longest)
-            counts[longest.name] += max(0, listed - len(stranded) - sum(counts.values()))
-            elsewhere = len(stranded) + sum(counts.values()) - counts[longest.name] - named[longest.name]
+            counts[longest.name] += max(0, listed - len(left_behind) - sum(counts.values()))
+            elsewhere = len(left_behind) + sum(counts.values()) - counts[longest.name] - named[longest.name]
             for member in members:
                 times = _queue_times(self._flow(member), listed)[elsewhere:] if member is longest else []
                 ages = self._ages(member, counts[member.name] + named[member.name], times, before)
@@ -250,7 +248,9 @@ class _Sources:
             return 0  # without a listener and a controller, the number of runners is never corrected
         if flow.service in KEEPS_UP:
             return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
-        freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
+        freed = (
+            job.freed_at for job in self._found() if job.member == member.name and job.freed_at and not job.may_start
+        )
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
         return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
 
@@ -300,9 +300,14 @@ def _since(job: UnfinishedJob) -> float:
     return job.since
 
 
-def _needs_rerun(job: StrandedJob, now: float) -> bool:
+def _state_of(job: StrandedJob, now: float) -> JobState | None:
+    """Return the state of a job that a search has found; None if it has left the queue or is no longer needed."""
     unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
-    return job.freed_at is None and not job.superseded and not (unresolvable and now - job.since > ENDED_KEPT_FOR)
+    if job.superseded or (unresolvable and now - job.since > ENDED_KEPT_FOR):
+        return None
+    if job.freed_at is not None:
+        return JobState.QUEUED if job.may_start else None
+    return JobState.LOST if job.lost else JobState.STRANDED
 
 
 def _queue_times(flow: Flow, count: int) -> list[float]:

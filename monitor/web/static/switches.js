@@ -77,7 +77,7 @@ function remedy(job) {
 export function strandedJobs(search, jobs) {
   return [
     h("ul", { class: "hints" }, jobs.map((job) => h("li", {}, `${job.repository}, run ${job.run}, ${job.name}: `,
-      job.freed_at === null ? ["queued ", when(job.since), ". ", remedy(job)] : ["resolved ", when(job.freed_at)]))),
+      job.freed_at === null ? ["queued ", when(job.since), ". ", remedy(job)] : ["no longer stranded as of ", when(job.freed_at)]))),
     search.undecided ? h("p", {}, "More jobs may be stranded.") : null,
     search.more ? h("p", {}, `${count(search.more, "more job")} not listed.`) : null,
     search.unknown.length ? h("p", { class: "quiet" }, `The list may be incomplete: ${search.unknown.join("; ")}`) : null,

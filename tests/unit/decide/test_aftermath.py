@@ -76,3 +76,12 @@ def test_jobs_beyond_the_limit_are_only_counted() -> None:
     assert (len(silent.unknown), silent.unknown[-1]) == (MOST_LINES + 1, "3 more not shown.")
     later = after_search(ended(stranded=behind), jobs[MOST_JOBS:], (), [], NOW + AGE)
     assert (later.standing, later.more, later.unlisted) == (tuple(jobs[MOST_JOBS:]), 7, 0)
+
+
+def test_job_that_may_start_after_all_is_followed_until_it_leaves_the_queue() -> None:
+    left = after_search(ended(), [JOB], (), [], NOW)
+    seen = []
+    for seconds, undecided in ((10, [JOB.id]), (20, [JOB.id]), (30, []), (40, [])):
+        left = after_search(ended(stranded=left), [], (), [], NOW + seconds, undecided)
+        seen += [(job.freed_at - NOW, job.may_start) for job in left.jobs]
+    assert seen == [(10, True), (10, True), (30, False), (30, False)]
