@@ -132,6 +132,8 @@ class Rescue:
             if (runs[index].key, runs[index].attempt) in taken:
                 runs[index] = not_cancelled(runs[index], IN_PROGRESS)
             else:
+                # A job that starts between the read and the cancellation is lost, so the pause comes before the read.
+                await self._jobs.pause_before_write(runs[index].connection)
                 await self._step(request, runs, index, objection)
         for index in self._due(request, runs, lambda run: run.sent and not run.queued)[: 2 * AT_ONCE]:
             await self._step(request, runs, index, objection)

@@ -173,6 +173,9 @@ class Jobs(Protocol):
     async def runs_on(self, connection: str, runs: Sequence[RunJobs]) -> Mapping[int, RunsOn]:
         """Return ``runs-on`` by job id, as far as the workflow files can be read; errors do not raise."""
 
+    async def pause_before_write(self, connection: str) -> None:
+        """Wait out the pause between two writes, so that the next one is sent at once."""
+
     async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
         """Cancel a run without retries; return GitHub's request id. ``force`` also stops jobs with ``always()``.
 

@@ -268,6 +268,10 @@ class GitHubClient:
         """Send one write without retries and return GitHub's request id; see ``write``."""
         return request_id(await self.write(method, path, body))
 
+    async def pause_before_write(self) -> None:
+        """Wait out the pause between two writes, so that a read that follows is still fresh at the next write."""
+        await self._turns.pause()
+
     async def write(
         self, method: str, path: str, body: object | None, *, rights: Rights = Rights.WRITE
     ) -> HttpResponse:

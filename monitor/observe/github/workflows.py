@@ -92,6 +92,10 @@ class GitHubJobs:
             log.debug("failed to read a workflow file", repository=run.repository, reason=str(error))
         return {}
 
+    async def pause_before_write(self, connection: str) -> None:
+        """Wait out the pause between two writes."""
+        await self._clients[connection].pause_before_write()
+
     async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
         """Cancel a run."""
         return await self._post(connection, f"{run_path(repository, run_id)}/{'force-cancel' if force else 'cancel'}")

@@ -26,14 +26,17 @@ class WritePacer:
         self._lock = asyncio.Lock()
         self._wrote_at = -math.inf
 
+    async def pause(self) -> None:
+        """Wait until a second has passed since the previous write was sent."""
+        if (seconds := self._wrote_at + self._spacing - self._clock.now()) > 0:
+            await self._clock.sleep(seconds)
+
     @asynccontextmanager
     async def next(self, what: str) -> AsyncIterator["WriteSlot"]:
         """Wait until the previous write is done and a second has passed since it was sent; ``what`` names the write."""
         deadline = self._clock.now() + self._timeout
         async with self._lock:
-            pause = self._wrote_at + self._spacing - self._clock.now()
-            if pause > 0:
-                await self._clock.sleep(pause)
+            await self.pause()
             turn = WriteSlot(self._clock, what, deadline, self._timeout)
             try:
                 yield turn

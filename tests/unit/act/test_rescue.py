@@ -38,6 +38,9 @@ class Runs:
     newer: set[int] = field(default_factory=set)
     stubborn: set[int] = field(default_factory=set)
 
+    async def pause_before_write(self, _connection: str) -> None:
+        pass
+
     async def cancel(self, _connection: str, _repository: str, run_id: int, *, force: bool = False) -> str:
         if self.status[run_id] in {"success", "cancelled"}:
             raise Conflict("it has ended")
