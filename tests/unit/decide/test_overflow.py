@@ -11,7 +11,7 @@ from monitor.decide.overflow_blocks import PER_DAY, PER_HOUR
 from monitor.model.fleet import GateStrategy, Mode, Order, Overflow, Policy, Serve
 from monitor.model.service import Relief, Service
 from monitor.model.switch import Fence, Outcome, Phase, PoolState, Routine, StepRecord, SwitchKind
-from monitor.model.verdict import BlockCode, DecisionKind, GateState
+from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health
 
 HOLD, RETRY, FAILED_HOLD, BUSY_STANDBY = 120, 60, 600, 900
 HOME, STANDBY, THIRD = (f"linux@{cluster}" for cluster in (EU, US, AP))
@@ -330,6 +330,12 @@ def test_shedding_waits_until_the_first_jobs_of_the_standby_could_have_failed(op
     scene = scene_of(overflow=(US,)).flow(HOME, Service.SLOW, STARTED, running=2).flow(STANDBY, Service.SERVING)
     scene.states["linux"] = replace(scene.states["linux"], switched_at=NOW - opened_ago)
     assert step(scene) == expected
+
+
+def test_load_is_not_shed_to_a_member_whose_recovery_is_unconfirmed():
+    scene = scene_of(overflow=(US,)).flow(HOME, Service.SLOW, STARTED).flow(STANDBY, Service.SERVING)
+    scene.put(replace(scene.assessment.member(STANDBY), health=Health.FAILED))
+    assert step(scene) is None
 
 
 def test_shedding_does_not_cut_off_another_pool():
