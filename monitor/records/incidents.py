@@ -161,7 +161,9 @@ class IncidentTracker:
     def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, status: Status) -> Impact:
         now = status.at
         before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
-        samples = (step.samples[name] for name in incident.open_pools if name in step.samples)
+        # A delayed job that starts later than this was queued after the incident's end.
+        pools = incident.open_pools if harms or now - incident.affected_at <= DELAYED_AFTER else ()
+        samples = (step.samples[name] for name in pools if name in step.samples)
         late = sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
         late = self._started_late[incident.id] = self._started_late.get(incident.id, 0) + late
         lost = before.lost

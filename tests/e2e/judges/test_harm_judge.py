@@ -50,7 +50,19 @@ async def test_fence_that_never_reopens_is_found_harmful(tmp_path, monkeypatch):
 @pytest.mark.anyio
 @pytest.mark.parametrize(
     ("seed", "number"),
-    [(1, 37), (1, 44), (1, 67), (1, 89), (2, 28), (4127, 182), (8817, 88), (8817, 264), (9341, 40), (26227, 31)],
+    [
+        (1, 37),
+        (1, 44),
+        (1, 67),
+        (1, 89),
+        (2, 28),
+        (4127, 182),
+        (8817, 88),
+        (8817, 264),
+        (9341, 40),
+        (26227, 31),
+        (26227, 157),
+    ],
 )
 async def test_hour_with_several_faults_does_no_harm_and_is_reported_correctly(seed, number, tmp_path):
     found = await compare(hour(seed, number), tmp_path)
