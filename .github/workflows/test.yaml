@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
   workflow_call:
     inputs:
       slow:
@@ -22,7 +24,7 @@ jobs:
   ci:
     name: Lint, docs and tests with real components
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 150
     container:
       # .ci/run installs Debian packages as root, and builds test components with Go. Debian 12 has Python 3.11.
       image: golang:bookworm
@@ -39,7 +41,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - run: .ci/run slow
-        if: inputs.slow
+        if: inputs.slow || github.event_name == 'schedule'
 
   python:
     name: Python ${{ matrix.python }}

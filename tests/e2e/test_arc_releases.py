@@ -51,7 +51,7 @@ async def main_job(rig: Rig) -> None:
 
 
 STORIES = [
-    pytest.param(release, warm, marks=[] if (release, warm) == ("0.15.0", 2) else [pytest.mark.full])
+    pytest.param(release, warm, marks=[] if (release, warm) == ("0.15.0", 2) else [pytest.mark.slow])
     for release in ("0.9.3", "0.12.1", "0.14.2", "0.15.0")
     for warm in (0, 2)
 ]

@@ -24,7 +24,7 @@ ABSENT = {("ScaleSetRollout", "0.15.0"), ("ScaleSetOutdated", "0.12.1"), ("Scale
 """Findings that a release can't have: since 0.15 the listener stays in a rollout; before 0.14 there is no phase."""
 
 QUICK = {"DuplicateScaleSet", "RunnersOffline", "ScaleSetGone", "SharedScaleSetId"}
-"""The rules that `make test` tries, with the most dangerous commands; `make test-all` tries every one."""
+"""The rules that `make test` tries, with the most dangerous commands. CI adds all that change a cluster."""
 
 CHANGES = re.compile(r"^kubectl .* (delete|annotate|patch|restart|scale) |^.uninstall.")
 
@@ -69,7 +69,7 @@ def cases() -> Iterator[Any]:
         for release in RELEASES if changes else RELEASES[:1]:
             if (rule.code, release) not in ABSENT:
                 quick = rule.code in QUICK and release == RELEASES[0]
-                marks = () if quick else pytest.mark.full if release == RELEASES[0] else pytest.mark.slow
+                marks = () if quick else pytest.mark.full if changes and release == RELEASES[0] else pytest.mark.slow
                 yield pytest.param(rule, release, marks=marks, id=f"{rule.code}-{release}")
 
 

@@ -33,6 +33,7 @@ def tickets(rig):
     return [text.partition("\n")[0] for text in rig.slack if text.startswith((":warning:", ":rotating_light:"))]
 
 
+@pytest.mark.slow
 async def test_a_healthy_week_sends_no_page_and_at_most_three_tickets(tmp_path):
     """Each minor fault is followed by 20 quiet minutes; the quiet hours between them are skipped."""
     rig = RecordingRig(tmp_path, pools=("linux", "gpu"), interval=0)

@@ -24,17 +24,20 @@ async def noticed(mutant: Mutant, folder: Path) -> list[str]:
     return []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if one.test], ids=lambda one: one.broken)
 def test_mutant_is_caught_by_its_unit_test(mutant: Mutant) -> None:
     assert_caught(mutant.test, Mutant.__module__, MUTANTS.index(mutant))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if not one.test], ids=lambda one: one.broken)
 async def test_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mutant.patch(monkeypatch)
     assert await noticed(mutant, tmp_path) != []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if one.case is not None], ids=lambda one: one.broken)
 async def test_unmodified_code_passes_the_case(mutant: Mutant, tmp_path: Path) -> None:
     # The scenario files and unit tests already run on the unmodified code.

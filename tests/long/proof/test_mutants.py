@@ -15,11 +15,13 @@ BY_TEST = [mutant for mutant in MUTANTS if isinstance(mutant.caught_by, str)]
 BY_STORY = [mutant for mutant in MUTANTS if mutant not in BY_TEST]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", BY_TEST, ids=lambda mutant: mutant.name)
 def test_mutant_is_caught_by_its_unit_test(mutant: Mutant) -> None:
     assert_caught(mutant.caught_by, Mutant.__module__, MUTANTS.index(mutant))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", BY_STORY, ids=lambda mutant: mutant.name)
 async def test_mutant_is_caught_by_its_story(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "whole").mkdir()

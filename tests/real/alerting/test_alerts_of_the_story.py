@@ -13,6 +13,7 @@ pytestmark = [
     pytest.mark.real("prometheus"),
     pytest.mark.real("alertmanager"),
     pytest.mark.xdist_group("alerting"),
+    pytest.mark.slow,
 ]
 FIRED_BY_BOTH = (
     "ArcMonitorSessionConflict",

@@ -10,6 +10,7 @@ pytestmark = [
     pytest.mark.real("prometheus"),
     pytest.mark.real("alertmanager"),
     pytest.mark.xdist_group("alerting"),
+    pytest.mark.slow,
 ]
 PANELS = {tuple(name.split(": ", 1)): panel for name, panel in panels()}
 PLAYED = [name for name in PANELS if moment(*name) != BY_ARC]

@@ -13,7 +13,7 @@ from monitor.assess import RULES
 from monitor.sim.server import held_port, kubeconfig, serve
 from monitor.sim.world import World
 
-pytestmark = [pytest.mark.anyio, pytest.mark.real("kubectl")]
+pytestmark = [pytest.mark.anyio, pytest.mark.real("kubectl"), pytest.mark.slow]
 
 RELEASES = {
     "ControllerDown": "0.14.2",

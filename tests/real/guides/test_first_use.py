@@ -101,6 +101,7 @@ def test_troubleshooting(guide, fleet):
         guide.run(exits=NO_FAILED_CHECK)
 
 
+@pytest.mark.slow
 @pytest.mark.quiet
 def test_scenarios(guide):
     [example] = blocks(DOCS / "development/scenarios.md", "yaml")

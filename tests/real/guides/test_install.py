@@ -19,6 +19,7 @@ def check_out(guide):
     guide.environ["PIP_COMPILE"] = "no"  # byte-compiling the Kubernetes client takes longer than the rest
 
 
+@pytest.mark.slow
 @pytest.mark.real("image")
 def test_install_with_pip(guide):
     check_out(guide)

@@ -8,7 +8,7 @@ from support.guides.terminal import monitored
 
 from monitor.cli.options import Exit
 
-pytestmark = pytest.mark.full
+pytestmark = pytest.mark.slow
 
 MANUAL = {"mode": "observe", "rescue": "manual", "overflow": "on-failure"}
 UNVERIFIED = {Exit.OK, Exit.INCOMPLETE}

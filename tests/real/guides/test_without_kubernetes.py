@@ -18,7 +18,7 @@ from support.guides.sandbox import BRIDGE
 
 from monitor import __version__
 
-pytestmark = [pytest.mark.real("sandbox"), pytest.mark.real("image")]
+pytestmark = [pytest.mark.real("sandbox"), pytest.mark.real("image"), pytest.mark.slow]
 
 WORLD = """
 organizations:

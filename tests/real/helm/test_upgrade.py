@@ -11,7 +11,7 @@ from support.helm.chart import CHART, NAMESPACE, RELEASE
 from support.helm.cluster import Cluster, prepared
 from support.kube.controlplane import ADMIN, ControlPlane, find_assets
 
-pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm")]
+pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm"), pytest.mark.slow]
 
 EARLIER = Path(__file__).with_name("earlier")
 OPEN, CLOSED = "anyone who can reach port 9630", "only through kubectl port-forward"

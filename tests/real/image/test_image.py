@@ -88,6 +88,7 @@ def run(image: Image, *arguments: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.real("image")
 def test_image_contains_only_locked_packages(image: Image) -> None:
     script = "import json, importlib.metadata as m; print(json.dumps({d.name: d.version for d in m.distributions()}))"
@@ -103,6 +104,7 @@ def _folded(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
+@pytest.mark.slow
 @pytest.mark.real("image")
 def test_image_runs_as_an_unprivileged_user_from_a_read_only_tree(image: Image) -> None:
     before = fingerprint(image.root / "opt")

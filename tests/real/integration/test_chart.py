@@ -23,7 +23,7 @@ from support.kube.kubelet import NODE, Kubelet
 
 from monitor.status.schema import StatusDocument
 
-pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm")]
+pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm"), pytest.mark.slow]
 
 HOME, AWAY = "eu-west", "us-east"
 CONFIG_MAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"

@@ -17,7 +17,7 @@ from monitor.cli.options import Exit
 
 HOME, AWAY = "eu-west", "us-east"
 
-pytestmark = pytest.mark.real("kube-apiserver")
+pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.slow]
 
 
 def check(config: Path) -> tuple[int, dict[tuple[str, str], dict[str, Any]]]:

@@ -23,7 +23,7 @@ from monitor.sim.build import group_name
 from monitor.status.schema import StatusDocument
 from monitor.store.codec import decode
 
-pytestmark = pytest.mark.full
+pytestmark = pytest.mark.slow
 
 RUNNING = "SELECT body FROM intent WHERE running"
 TIMEOUT = 60.0

@@ -99,7 +99,12 @@ def test_session_conflict_is_reported_within_a_few_polls_without_a_switch(
     daemon.until(lambda doc: not found(doc, "DuplicateScaleSet"), "the conflict is over")
 
 
-@pytest.mark.parametrize("stage", [("0.14.2", 0), ("0.15.0", 2)], ids=["0.14.2", "0.15.0-warm"], indirect=True)
+@pytest.mark.parametrize(
+    "stage",
+    [pytest.param(("0.14.2", 0), marks=pytest.mark.slow), ("0.15.0", 2)],
+    ids=["0.14.2", "0.15.0-warm"],
+    indirect=True,
+)
 def test_region_outage_fails_over_and_the_printed_command_fails_back(stage: Scene, daemon: Daemon) -> None:
     daemon.until(all_healthy, "all is well")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "jobs run in the serving region")
@@ -138,6 +143,7 @@ def test_region_outage_fails_over_and_the_printed_command_fails_back(stage: Scen
     assert (pool(status).open, member(status, HOME).role, member(status, AWAY).role) == ([HOME], "active", "standby")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cut", ["freeze", "kill"])
 def test_unreachable_region_that_still_runs_jobs_does_not_fail_over(stage: Scene, daemon: Daemon, cut: str) -> None:
     daemon.until(all_healthy, "all is well")
@@ -170,6 +176,7 @@ def test_unreachable_region_that_still_runs_jobs_does_not_fail_over(stage: Scene
     assert untouched(stage, status)
 
 
+@pytest.mark.slow
 def test_a_daemon_killed_in_the_middle_of_a_switch_finishes_it_once(stage: Scene, daemon: Daemon) -> None:
     daemon.until(all_healthy, "all is well")
     stage.start("github_slow", seconds=0.3)

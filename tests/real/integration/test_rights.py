@@ -28,7 +28,7 @@ ROLE = "/apis/rbac.authorization.k8s.io/v1/namespaces/arc-monitor/roles/arc-moni
 HOME = "eu-west"
 AREA = f"cluster {HOME}"
 
-pytestmark = pytest.mark.real("kube-apiserver")
+pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.slow]
 
 
 @dataclass(frozen=True)
