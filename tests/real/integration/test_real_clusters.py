@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 from support.integration.daemon import (
     CONFIRM_READINGS,
     Daemon,
@@ -185,6 +186,10 @@ def test_a_daemon_killed_in_the_middle_of_a_switch_finishes_it_once(stage: Scene
     daemon.kill()
     assert stage.serving() == {HOME, AWAY}
     assert len(stage.landed) == 1
+    # On a loaded machine the standby's first job starts after the short thresholds, which would roll the switch back.
+    config = yaml.safe_load(daemon.config.read_text("utf-8"))
+    config["thresholds"] |= {"pending_after": "1m", "queue_age": "2m"}
+    daemon.config.write_text(yaml.safe_dump(config), "utf-8")
     daemon.start()
 
     switch = daemon.until(ended, "the failover has ended")
