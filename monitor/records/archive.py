@@ -100,26 +100,26 @@ class Archive:
 
     async def incidents(self) -> tuple[JobIncident, ...]:
         """Return the stored incidents."""
-        return _unpacked(INCIDENTS, await self._store.archived(INCIDENTS), tuple[JobIncident, ...]) or ()
+        return unpacked(INCIDENTS, await self._store.archived(INCIDENTS), tuple[JobIncident, ...]) or ()
 
     async def save_incidents(self, incidents: Iterable[JobIncident]) -> None:
         """Replace the stored incidents; the first ones are dropped if there is no room."""
         kept = list(incidents)
-        while len(data := _packed(kept)) > LARGEST:
+        while len(data := packed(kept)) > LARGEST:
             kept = kept[len(kept) // 4 + 1 :]
         await self._store.archive(INCIDENTS, data)
 
     async def chores(self) -> tuple[Chore, ...]:
         """Return the stored lines of the checklist."""
-        return _unpacked(CHORES, await self._store.archived(CHORES), tuple[Chore, ...]) or ()
+        return unpacked(CHORES, await self._store.archived(CHORES), tuple[Chore, ...]) or ()
 
     async def save_chores(self, chores: Sequence[Chore]) -> None:
         """Replace the stored lines of the checklist."""
-        await self._store.archive(CHORES, _packed(chores))
+        await self._store.archive(CHORES, packed(chores))
 
     async def _part(self, ring: Ring, start: int) -> Part:
         key = ring.key(start)
-        part = _unpacked(key, await self._store.archived(key), Part)
+        part = unpacked(key, await self._store.archived(key), Part)
         return part if part is not None and part.start == start else Part(start)
 
 
@@ -137,7 +137,7 @@ def _added(part: Part, step_at: int, samples: Mapping[str, Sample]) -> bytes:
         rows = part.rows(pool)
         rows[step_at] = rows.get(step_at, NO_SAMPLE) + sample
         part.pools[pool] = Raw(msgspec.msgpack.encode(rows))
-    while len(data := _packed(part)) > LARGEST and _halve(part):
+    while len(data := packed(part)) > LARGEST and _halve(part):
         log.warning("history part too large, reducing its resolution", pools=len(part.pools), size=len(data))
     return data
 
@@ -154,11 +154,12 @@ def _halve(part: Part) -> bool:
     return merged
 
 
-def _packed(value: object) -> bytes:
+def packed(value: object) -> bytes:
+    """Return a value as it is stored."""
     return zlib.compress(msgspec.msgpack.encode(value))
 
 
-def _unpacked(key: str, data: bytes | None, kind: type[T]) -> T | None:
+def unpacked(key: str, data: bytes | None, kind: type[T]) -> T | None:
     """Return a stored value; None if there is none or it is damaged, so that recording goes on."""
     if data is None:
         return None

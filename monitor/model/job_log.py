@@ -1,0 +1,294 @@
+"""The job log: one row for each job attempt that reached a runner, daily totals, and the gaps of both.
+
+Rows come late and miss the jobs that never started, so no decision and no objective may read them.
+The structs are stored by position, so fields are only added at their end. Times are whole seconds since the epoch.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import StrEnum
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from msgspec import Struct
+
+from monitor.model.text import DAY
+
+JOB_POD_NEVER_STARTED: Final = "job-pod-never-started"
+"""The ``cause`` of a job in ARC's kubernetes mode whose own pod was still pending when it ended."""
+
+OTHERS: Final = "(others)"
+"""The name under which small workflows or repositories are totalled on a day that has too many to store."""
+
+
+class Outcome(StrEnum):
+    """How a job ended, for filters. The values are part of the API."""
+
+    SUCCESS = "success"
+    FAILURE = "failure"
+    CANCELLED = "cancelled"
+    LOST = "lost"
+    UNKNOWN = "unknown"
+
+
+_OUTCOMES: Final = {"success": Outcome.SUCCESS, "cancelled": Outcome.CANCELLED, "": Outcome.UNKNOWN}
+
+
+class WaitParts(NamedTuple):
+    """Where the queue time of a job, or of many, went. The seconds add up to the whole wait.
+
+    Attributes:
+        limit: no runner existed, because the scale set was at ``maxRunners``.
+        arc: no runner existed for another reason. GitHub had not assigned the job, or ARC had not created one.
+        node: the runner's pod had no node.
+        start: image pull and start of the container.
+        connect: the runner was connecting to GitHub and taking the job.
+        unknown: the times of the runner or its pod were not seen.
+    """
+
+    limit: int = 0
+    arc: int = 0
+    node: int = 0
+    start: int = 0
+    connect: int = 0
+    unknown: int = 0
+
+    def plus(self, more: "WaitParts") -> "WaitParts":
+        """Return the sum of each part."""
+        return WaitParts(*map(int.__add__, self, more))
+
+
+class JobRow(Struct, frozen=True, array_like=True, gc=False):
+    """One attempt of a job. What is unknown is empty, 0 or None.
+
+    Attributes:
+        at: when its end was seen. It orders the log, decides the row's day, and never changes.
+        runner: name of its runner, which identifies the row within a cluster.
+        server: address of its GitHub, such as ``https://github.com``.
+        repository: full name; empty for a job that ended before ARC was told about it.
+        workflow: file name such as ``ci.yml``; ``owner/repo/file.yml`` for a file in another repository.
+        job_id: GitHub's number for it. Only GitHub reports that, ``attempt``, ``queued_at`` and ``conclusion``.
+        queued_at: when it began to wait for a runner; after an approval or a concurrency group, if that can be told.
+        runner_at: when its runner was created. A warm runner is older than its job.
+        node_at: when the runner's pod got a node; ``container_at`` is when its container started.
+        ended_at: for a lost job, when its runner stopped. GitHub gives up on it ten minutes later.
+        conclusion: GitHub's, such as ``success``.
+        cause: a value of ``LossCause``, or ``JOB_POD_NEVER_STARTED``; empty if the cluster did nothing to the job.
+        at_limit: whether its scale set was at ``maxRunners`` just before its runner was created.
+        min_runners: that of its scale set when the job ended, like ``max_runners``, which is None without a limit.
+    """
+
+    at: int
+    pool: str
+    cluster: str
+    runner: str
+    server: str = ""
+    repository: str = ""
+    workflow: str = ""
+    run_id: int = 0
+    attempt: int = 0
+    job_id: int = 0
+    name: str = ""
+    queued_at: int | None = None
+    runner_at: int | None = None
+    node_at: int | None = None
+    container_at: int | None = None
+    started_at: int | None = None
+    ended_at: int | None = None
+    conclusion: str = ""
+    cause: str = ""
+    at_limit: bool = False
+    node: str = ""
+    min_runners: int | None = None
+    max_runners: int | None = None
+
+    @property
+    def url(self) -> str:
+        """The job's page at GitHub, or else that of its run; empty if the run is unknown."""
+        if not (self.server and self.repository and self.run_id):
+            return ""
+        run = f"{self.server}/{self.repository}/actions/runs/{self.run_id}"
+        return f"{run}/job/{self.job_id}" if self.job_id else run
+
+    @property
+    def outcome(self) -> Outcome:
+        """How it ended. GitHub's rarer conclusions, such as ``timed_out``, are failures."""
+        return Outcome.LOST if self.cause else _OUTCOMES.get(self.conclusion, Outcome.FAILURE)
+
+    @property
+    def runner_seconds(self) -> int | None:
+        """For how long it kept its runner busy."""
+        if self.started_at is None or self.ended_at is None:
+            return None
+        return max(0, self.ended_at - self.started_at)
+
+    @property
+    def wait(self) -> int | None:
+        """Its queue time in seconds."""
+        if self.queued_at is None or self.started_at is None:
+            return None
+        return max(0, self.started_at - self.queued_at)
+
+    @property
+    def wait_parts(self) -> WaitParts | None:
+        """Where its queue time went; None if that time is unknown.
+
+        A runner is not created for a particular job, so each step counts only as far as this job waited for it. If the
+        runner was created at 0 s and got a node at 60 s, a job that was queued at 45 s waited 15 s for the node.
+        """
+        if self.queued_at is None or (wait := self.wait) is None:
+            return None
+        marks = [0]
+        for step_ended_at in (self.runner_at, self.node_at, self.container_at):
+            if step_ended_at is None:
+                break
+            marks.append(min(wait, max(marks[-1], step_ended_at - self.queued_at)))
+        else:
+            marks.append(wait)
+        steps = [later - earlier for earlier, later in pairwise(marks)]
+        no_runner, node, start, connect = (*steps, 0, 0, 0, 0)[:4]
+        limit = no_runner if self.at_limit else 0
+        return WaitParts(limit, no_runner - limit, node, start, connect, wait - marks[-1])
+
+
+class JobTotals(Struct, frozen=True, array_like=True, gc=False):
+    """The sums over the jobs of one workflow in one pool on one day.
+
+    Attributes:
+        day: the start of the day in UTC.
+        concluded: the jobs whose outcome is known. ``failed``, ``cancelled`` and ``lost`` are separate parts of them.
+        timed: the jobs whose queue time is known; ``waited`` is the sum over those.
+    """
+
+    day: int = 0
+    pool: str = ""
+    repository: str = ""
+    workflow: str = ""
+    jobs: int = 0
+    runner_seconds: int = 0
+    concluded: int = 0
+    failed: int = 0
+    cancelled: int = 0
+    lost: int = 0
+    timed: int = 0
+    waited: WaitParts = WaitParts()
+
+    @classmethod
+    def of(cls, row: JobRow) -> "JobTotals":
+        """Return the totals of a single job."""
+        outcome, parts = row.outcome, row.wait_parts
+        return cls(
+            day=row.at - row.at % DAY,
+            pool=row.pool,
+            repository=row.repository,
+            workflow=row.workflow,
+            jobs=1,
+            runner_seconds=row.runner_seconds or 0,
+            concluded=int(outcome is not Outcome.UNKNOWN),
+            failed=int(outcome is Outcome.FAILURE),
+            cancelled=int(outcome is Outcome.CANCELLED),
+            lost=int(outcome is Outcome.LOST),
+            timed=int(parts is not None),
+            waited=parts or WaitParts(),
+        )
+
+    def __add__(self, more: "JobTotals") -> "JobTotals":
+        """Return the sums of both, under the day and the names of the first."""
+        return JobTotals(
+            day=self.day,
+            pool=self.pool,
+            repository=self.repository,
+            workflow=self.workflow,
+            jobs=self.jobs + more.jobs,
+            runner_seconds=self.runner_seconds + more.runner_seconds,
+            concluded=self.concluded + more.concluded,
+            failed=self.failed + more.failed,
+            cancelled=self.cancelled + more.cancelled,
+            lost=self.lost + more.lost,
+            timed=self.timed + more.timed,
+            waited=self.waited.plus(more.waited),
+        )
+
+    @property
+    def sampled(self) -> bool:
+        """Whether failures and waits are known for under 95 % of the jobs. Jobs and runner time cover all of them."""
+        return min(self.concluded, self.timed) < 0.95 * self.jobs
+
+
+def add_up(totals: Iterable[JobTotals]) -> list[JobTotals]:
+    """Return one sum for each day, pool, repository and workflow."""
+    sums: dict[tuple[int, str, str, str], JobTotals] = {}
+    for more in totals:
+        key = more.day, more.pool, more.repository, more.workflow
+        sums[key] = sums[key] + more if key in sums else more
+    return list(sums.values())
+
+
+class GapReason(StrEnum):
+    """Why jobs may be missing. The values are stored, and are part of the API."""
+
+    NOT_RUNNING = "not-running"
+    UNREADABLE = "unreadable"
+    POLLED = "polled"
+    DROPPED = "dropped"
+
+    @property
+    def text(self) -> str:
+        """The reason as a clause for people."""
+        return _GAP_TEXTS[self]
+
+
+_GAP_TEXTS: Final = {
+    GapReason.NOT_RUNNING: "arc-monitor wasn't running",
+    GapReason.UNREADABLE: "the cluster's runners couldn't be read",
+    GapReason.POLLED: "the cluster's runners were polled instead of watched, which misses some short jobs",
+    GapReason.DROPPED: "rows were dropped before they could be stored",
+}
+
+
+class LogGap(Struct, frozen=True, array_like=True, gc=False):
+    """A period in which jobs that ended may have no row; ``cluster`` is empty if that can be so in any cluster."""
+
+    since: int
+    until: int
+    reason: GapReason
+    cluster: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Coverage:
+    """What the log knows of a period.
+
+    Attributes:
+        since: from when on it has totals; None if nothing was ever logged. It is not clipped to the period.
+        rows_since: from when on it has every row. That is later if rows have made room for newer ones.
+        until: when it was last written, which is once a minute while the daemon runs.
+        gaps: those that overlap the period, oldest first.
+    """
+
+    since: int | None = None
+    rows_since: int | None = None
+    until: int | None = None
+    gaps: tuple[LogGap, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class JobFilter:
+    """Selects the rows with ``since <= at < until``. A field that is empty, 0 or None selects all."""
+
+    since: float
+    until: float
+    pool: str = ""
+    repository: str = ""
+    outcome: Outcome | None = None
+    run_id: int = 0
+
+    def matches(self, row: JobRow) -> bool:
+        """Return whether a row is selected. Like GitHub, it ignores the case of a repository's name."""
+        return (
+            self.since <= row.at < self.until
+            and self.pool in {"", row.pool}
+            and self.run_id in {0, row.run_id}
+            and (not self.repository or self.repository.casefold() == row.repository.casefold())
+            and (self.outcome is None or self.outcome is row.outcome)
+        )
