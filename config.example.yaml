@@ -223,7 +223,8 @@ automation:
   # approval for this long.
   #region_gap: 10m
   # Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard.
-  # Requires the 'Actions: write' permission. Default: all repositories.
+  # Requires the 'Actions: write' permission. Default: all repositories. With an empty list,
+  # 'arc-monitor stranded --rescue' re-runs nothing; automatic re-runs are not affected.
   #rescue_repositories: [acme/web, 'acme/service-*']
   # Events whose runs can be re-run besides pull requests, pushes to a branch and schedules; 'tag'
   # is the push of a tag. Risk: GitHub does not show what such a run is about, so a re-run can
@@ -236,6 +237,11 @@ automation:
   # OWNER/REPO/FILE; * is a wildcard. Risk: these jobs had started, so list only workflows that can
   # safely run twice. Requires mode propose or auto, and the 'Actions: write' permission.
   #rescue_lost_jobs: [acme/web/test.yml, 'acme/*/lint.yml']
+  # Workflow files whose runs with a stranded job are re-run without waiting for their other jobs,
+  # as OWNER/REPO/FILE; * is a wildcard. Implies rescue_lost_jobs for them. Risk: running jobs are
+  # interrupted and failed ones are repeated, so list only workflows that can safely run twice, such
+  # as tests.
+  #repeatable_workflows: [acme/web/test.yml, 'acme/*/lint.yml']
   # Runs older than this are not re-run. A run that was cancelled is retried for this long.
   #rescue_max_age: 6h
   # Maximum number of runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per

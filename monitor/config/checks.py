@@ -477,7 +477,8 @@ def _web(web: WebSettings) -> Iterator[str]:
 def _pools(settings: Settings) -> Iterator[str]:
     pools = settings.fleet.pools.values()
     if settings.rescue.lost_jobs and all(pool.policy.mode is Mode.OBSERVE for pool in pools):
-        yield "automation.rescue_lost_jobs: has no effect, because all pools are in observe mode; set mode to propose"
+        key = "repeatable_workflows" if settings.rescue.repeatable else "rescue_lost_jobs"
+        yield f"automation.{key}: has no effect, because all pools are in observe mode; set mode to propose"
     for pool in pools:
         if pool.policy.mode is Mode.OBSERVE or len(pool.places) == 1:
             continue

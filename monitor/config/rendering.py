@@ -226,7 +226,13 @@ def _status_page(access: StatusPageAccess) -> Any:
 
 
 def _automation(settings: Settings) -> dict[str, Any]:
-    rescue = {f"rescue_{name}": value for name, value in _values(settings.rescue).items() if value is not None}
+    values = _values(settings.rescue)
+    repeatable = values.pop("repeatable")
+    # An empty list of repositories forbids the command, so it is shown only if it was written.
+    if values.pop("on_command") and not values["repositories"]:
+        del values["repositories"]
+    rescue = {f"rescue_{name}": value for name, value in values.items() if value is not None}
+    rescue["repeatable_workflows"] = repeatable
     return _written({"kill_switch_file": settings.kill_switch_file}) | _values(settings.fleet.pace) | rescue
 
 

@@ -1004,10 +1004,11 @@ class AutomationSection(Section):
         description="After an automatic switch away from one region, switches away from other regions require approval"
         " for this long.",
     )
-    rescue_repositories: tuple[RepositoryPattern, ...] = Field(
-        default=_RESCUE.repositories,
+    rescue_repositories: tuple[RepositoryPattern, ...] | None = Field(
+        default=None,
         description="Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard."
-        " Requires the 'Actions: write' permission. Default: all repositories.",
+        " Requires the 'Actions: write' permission. Default: all repositories. With an empty list, 'arc-monitor"
+        " stranded --rescue' re-runs nothing; automatic re-runs are not affected.",
         examples=[("acme/web", "acme/service-*")],
     )
     rescue_events: tuple[RescueEvent, ...] = Field(
@@ -1028,6 +1029,13 @@ class AutomationSection(Section):
         description="Workflow files whose jobs are re-run when the cluster takes their runner away, as OWNER/REPO/FILE;"
         " * is a wildcard. Risk: these jobs had started, so list only workflows that can safely run twice. Requires"
         " mode propose or auto, and the 'Actions: write' permission.",
+        examples=[("acme/web/test.yml", "acme/*/lint.yml")],
+    )
+    repeatable_workflows: tuple[FullWorkflowPattern, ...] = Field(
+        default=(),
+        description="Workflow files whose runs with a stranded job are re-run without waiting for their other jobs, as"
+        " OWNER/REPO/FILE; * is a wildcard. Implies rescue_lost_jobs for them. Risk: running jobs are interrupted and"
+        " failed ones are repeated, so list only workflows that can safely run twice, such as tests.",
         examples=[("acme/web/test.yml", "acme/*/lint.yml")],
     )
     rescue_max_age: PositiveDuration = Field(

@@ -321,6 +321,7 @@ def _connection(base: Path, root: Root, name: str, section: GitHubSection) -> Gi
         variables=any(pool.gate is GateStrategy.RUNS_ON_VARIABLE for pool in pools),
         webhook=root.webhook.secret_file is not None,
         runs=bool(root.automation.rescue_repositories or root.automation.rescue_lost_jobs)
+        or bool(root.automation.repeatable_workflows)
         or any(pool.canary_workflow or merged_policy(root, pool)["rescue"] is RescueMode.AUTO for pool in pools),
     )
 
@@ -335,14 +336,16 @@ def _status_page(root: Root) -> StatusPageAccess:
 def _rescue(root: Root) -> RescueSettings:
     section = root.automation
     owner = github_url(next(iter(root.github.values())).url).owner
-    names = _distinct(_full_name(owner, each) for each in section.rescue_repositories)
+    names = _distinct(_full_name(owner, each) for each in section.rescue_repositories or ())
     return RescueSettings(
         names,
         section.rescue_max_age,
         section.rescue_max_runs,
         section.rescue_events,
         section.rescue_exclude_workflows,
-        section.rescue_lost_jobs,
+        tuple(dict.fromkeys((*section.rescue_lost_jobs, *section.repeatable_workflows))),
+        section.repeatable_workflows,
+        on_command=section.rescue_repositories != (),
     )
 
 

@@ -297,6 +297,9 @@ class RescueSettings:
         events: those whose runs may be re-run besides pull requests, pushes to a branch and schedules.
         exclude_workflows: patterns of workflow files whose runs are never touched, as ``FILE`` or ``OWNER/REPO/FILE``.
         lost_jobs: patterns of workflow files whose jobs are re-run if they lose their runner, as ``OWNER/REPO/FILE``.
+            They include ``repeatable``.
+        repeatable: such patterns of the workflows whose running jobs may be interrupted, and failed ones repeated.
+        on_command: whether ``stranded --rescue`` may re-run anything; False if ``repositories`` was written as ``[]``.
     """
 
     repositories: tuple[str, ...] = ()
@@ -305,6 +308,8 @@ class RescueSettings:
     events: tuple[str, ...] = ()
     exclude_workflows: tuple[str, ...] = ()
     lost_jobs: tuple[str, ...] = ()
+    repeatable: tuple[str, ...] = ()
+    on_command: bool = True
 
     @property
     def runs_per_command(self) -> int:
@@ -332,6 +337,10 @@ class RescueSettings:
     def lists_workflow(self, repository: str, workflow: str) -> bool:
         """Return whether ``lost_jobs`` names the workflow file with this path."""
         return _matches(f"{repository}/{_file(workflow)}", self.lost_jobs)
+
+    def repeats(self, repository: str, workflow: str) -> bool:
+        """Return whether the workflow file with this path is repeatable."""
+        return _matches(f"{repository}/{_file(workflow)}", self.repeatable)
 
 
 def _file(workflow: str) -> str:

@@ -84,6 +84,16 @@ def test_lost_jobs_are_listed_by_repository_and_workflow(repository, file, liste
 
 
 @pytest.mark.parametrize("pattern", ["*", "test.yml", "acme/web", ".github/workflows/test.yml"])
-def test_lost_jobs_need_a_repository_and_a_workflow(pattern: str) -> None:
+@pytest.mark.parametrize("key", ["rescue_lost_jobs", "repeatable_workflows"])
+def test_jobs_that_may_run_twice_need_a_repository_and_a_workflow(key: str, pattern: str) -> None:
     with pytest.raises(ConfigError, match="OWNER/REPO/FILE"):
-        settings(rescue_lost_jobs=[pattern])
+        settings(**{key: [pattern]})
+
+
+@pytest.mark.parametrize(("key", "repeats"), [("rescue_lost_jobs", False), ("repeatable_workflows", True)])
+def test_repeatable_workflows_imply_lost_jobs_and_not_the_reverse(key, repeats) -> None:
+    found = settings(**{key: ["acme/*/ci.yml"]})
+    assert found.rescue.lists_workflow("acme/web", ".github/workflows/ci.yml")
+    assert found.rescue.repeats("acme/web", ".github/workflows/ci.yml") is repeats
+    assert not found.rescue.repeats("acme/web", ".github/workflows/deploy.yml")
+    assert found.connections["acme"].runs
