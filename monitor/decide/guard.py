@@ -21,6 +21,7 @@ class Change:
         modes: in which each of them allows it, or allows to propose it.
         reopens: it only opens what the daemon has closed.
         to_last_resort: it sends the jobs to GitHub-hosted runners.
+        reruns: it cancels and re-runs the runs of stranded jobs, and changes no gate.
     """
 
     fleet: Fleet
@@ -31,6 +32,7 @@ class Change:
     modes: Collection[Mode] = (Mode.AUTO, Mode.PROPOSE)
     reopens: bool = False
     to_last_resort: bool = False
+    reruns: bool = False
 
 
 def kill_switch(change: Change) -> Block | None:
@@ -98,6 +100,9 @@ def github_unwell(change: Change) -> Block | None:
 
 def switch_running(change: Change) -> Block | None:
     """Block while a switch of a pool is running."""
+    # A failover waits for a job to start on its target, and a re-run is often that job.
+    if change.reruns:
+        return None
     for name in change.pools:
         if (switch := change.situation.running(name)) is not None:
             return Block(BlockCode.SWITCH_RUNNING, wording.still_running(switch, name))

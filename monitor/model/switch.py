@@ -34,6 +34,8 @@ class StrandedJob:
         singly: whether it has to be re-run alone, because another job of its run has failed.
         cancel_only: whether its run can't be re-run and has to be started again, as one of the merge queue.
         may_start: whether it is still queued after it was freed, because its member has started other jobs.
+        deferred: whether the daemon still plans its re-run, but has waited so long that an operator should decide.
+        whole: whether all jobs of its run have to be re-run, because its ``runs-on`` may be an earlier job's output.
     """
 
     id: int
@@ -55,6 +57,8 @@ class StrandedJob:
     singly: bool = False
     cancel_only: bool = False
     may_start: bool = False
+    deferred: bool = False
+    whole: bool = False
 
     @property
     def lost(self) -> bool:
@@ -67,6 +71,8 @@ class StrandedJob:
         ended = self.status == "completed"
         if self.superseded or self.cancel_only:
             return (view_line if ended else cancel_line)(self.place, self.run_id)
+        if self.whole:
+            return free_line(self.place, self.run_id, cancelled=ended, whole=True)
         return free_line(self.place, self.run_id, cancelled=ended, job=self.id if self.singly else 0)
 
     @property
@@ -131,7 +137,7 @@ def view_line(repository: str, run_id: int) -> str:
     return f"gh run view {run_id} -R {quoted(repository)}"
 
 
-def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int = 0) -> str:
+def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int = 0, whole: bool = False) -> str:
     """Return a shell line that cancels a run, waits for its end, and re-runs its jobs that did not succeed.
 
     GitHub refuses to re-run an unfinished run. Cancelled jobs count as failed. A failed cancellation ends the line.
@@ -141,9 +147,10 @@ def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int
         run_id: of the run.
         cancelled: whether it was cancelled already.
         job: id of the only job to re-run; 0 for all that did not succeed.
+        whole: whether to re-run every job, also those that succeeded.
     """
     place = f"-R {quoted(repository)}"
-    rerun = f"--job {job} {place}" if job else f"{run_id} {place} --failed"
+    rerun = f"--job {job} {place}" if job else f"{run_id} {place}{'' if whole else ' --failed'}"
     again = f"gh run watch {run_id} {place} && gh run rerun {rerun}"
     return again if cancelled else f"{cancel_line(repository, run_id)} && {again}"
 
