@@ -108,7 +108,7 @@ pools:
 # Default policy for all pools.
 defaults:
   # observe: monitor only. propose: wait for 'arc-monitor approve' before switching. auto: switch
-  # automatically.
+  # automatically. A pool with one member doesn't inherit auto; it is only monitored.
   #mode: observe
   # one: active/standby, with one member open at a time. all: active/active, with every member open
   # until it fails.

@@ -374,7 +374,7 @@ class PolicySection(Section):
     mode: Mode = Field(
         default=_POLICY.mode,
         description="observe: monitor only. propose: wait for 'arc-monitor approve' before switching. auto: switch"
-        " automatically.",
+        " automatically. A pool with one member doesn't inherit auto; it is only monitored.",
     )
     serve: Serve = Field(
         default=_POLICY.serve,

@@ -31,6 +31,7 @@ from monitor.model.fleet import (
     GateRef,
     GateStrategy,
     Member,
+    Mode,
     Overflow,
     Pace,
     Policy,
@@ -162,12 +163,16 @@ def scale_set_of(pool: str, member: MemberSection) -> str:
 def merged_policy(root: Root, pool: PoolSection) -> dict[str, Any]:
     """Return the policy's keys from the pool, with ``defaults`` for missing ones.
 
-    A pool that allows no automatic switches doesn't overflow either, unless ``overflow`` is set.
+    A pool that allows no automatic switches doesn't overflow either, unless ``overflow`` is set. A pool that has
+    nowhere to fail over to doesn't inherit mode ``auto``, and is only monitored.
     """
     keys = type(root.defaults).model_fields
     policy = {key: getattr(pool if key in pool.model_fields_set else root.defaults, key) for key in keys}
     if policy["max_switches_per_day"] == 0 and "overflow" not in pool.model_fields_set | root.defaults.model_fields_set:
         policy["overflow"] = Overflow.NEVER
+    alone = len(pool.members) == 1 and pool.last_resort is None
+    if alone and policy["mode"] is Mode.AUTO and "mode" not in pool.model_fields_set:
+        policy["mode"] = Mode.OBSERVE
     return policy
 
 

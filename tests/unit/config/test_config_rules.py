@@ -120,7 +120,6 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         ),
         (MINIMAL + "timing: {poll: 1ms}\n", "timing.poll: expected at least 100ms, found '1ms'; for minutes, use m"),
         (changed(SECOND, "", AUTO), "8:11: pools.linux.mode: auto mode requires at least two members"),
-        (changed(SECOND, "") + "defaults: {mode: auto}\n", "7:3: pools.linux: auto mode requires at least two members"),
         (
             AUTO.replace("-eu}", "-eu, eligible: false}").replace("-us}", "-us, eligible: false}"),
             "pools.linux.mode: auto mode requires an eligible member",
