@@ -91,7 +91,7 @@ class FastRig(ScenarioRig):
 def busy_hours(trace: str) -> tuple[float, ...]:
     """Return the starts of a trace's hours with the most jobs, busiest first; they do not overlap."""
     runs = read_trace(Path(trace), POOL)
-    times, before = [run.created for run in runs], [0, *accumulate(len(run.jobs) for run in runs)]
+    times, before = [run.created for run in runs], [0, *accumulate(run.own_jobs for run in runs)]
     # An hour begins a minute before a run, so that the fault comes first.
     starts = [at - 60.0 for at in times if at >= WARM_UP + 60.0]
     starts.sort(key=lambda at: before[bisect_left(times, at)] - before[bisect_left(times, at + HOUR)])
@@ -104,7 +104,7 @@ def busy_hours(trace: str) -> tuple[float, ...]:
 
 def _fleet(cell: Cell) -> FleetPart:
     case = CASES[cell.case]
-    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True)
+    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True, mix="dangerous")
     if cell.variant == "trace":
         hours = busy_hours(cell.trace) or (WARM_UP,)
         traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=hours[cell.seed % len(hours)] - WARM_UP)

@@ -30,7 +30,7 @@ async def _play(folder: Path, config: dict[str, object], seed: int) -> tuple[int
         regions={"eu": [HOME]},
         policy={"mode": "propose"},
         config=config,
-        traffic={POOL: TrafficPart(workflows=True)},
+        traffic={POOL: TrafficPart(workflows=True, mix="dangerous")},
         nodes={HOME: NODES},
         max_runners=MAX_RUNNERS,
     )

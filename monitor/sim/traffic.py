@@ -3,30 +3,32 @@
 Traffic has its own random numbers, so the same jobs arrive regardless of other events in the world.
 """
 
-import csv
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
-from itertools import groupby
 from pathlib import Path
 from random import Random
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 
 from monitor.sim.dispatch import Dispatch
 from monitor.sim.jobs import Job, Repository, RunsOn
-from monitor.sim.workflow_mix import draw_workflow
-from monitor.sim.workflows import WorkflowJob
+from monitor.sim.trace import Seconds, TracedRun
+from monitor.sim.trace import read_trace as read_trace  # noqa: PLC0414 - scenario files are checked with it
+from monitor.sim.workflow_mix import draw_dangerous, draw_measured
+from monitor.sim.workflows import Workflow, WorkflowJob
 
 SHORTEST_JOB, LONGEST_JOB = 5.0, 21_600.0
 """Bounds of a job's duration in seconds; six hours is the default of ``timeout-minutes``."""
 
 _CANCELLED_AFTER = (20.0, 240.0)
-_COLUMNS = ("created", "wait", "duration", "run", "label", "conclusion")
 
-Seconds = Annotated[float, msgspec.Meta(ge=0, le=1e9)]
+_SMALL_RUNS = (3.0, 180.0, 1.0)
+_MEASURED_RUNS = (7.0, 800.0, 0.7)
+"""Defaults of ``jobs``, ``lasts`` and ``spread``. The measured durations are those of a real trace."""
+
 _Share = Annotated[float, msgspec.Meta(ge=0, le=1)]
 
 
@@ -37,26 +39,33 @@ class TrafficPart(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
         repositories: each run is in one of them; repeat a name to give it a larger share.
         runs_per_hour: mean rate of the runs.
         jobs: approximate mean number of jobs in a run; most runs are smaller, a few much larger.
-        lasts: median duration of a job in seconds.
+            By default 3, or 7 in the measured mix.
+        lasts: median duration of a job in seconds; by default 180, or 800 in the measured mix.
         spread: sigma of the log-normal durations; with 1, one job in a hundred takes ten times the median.
+            By default 1, or 0.7 in the measured mix.
         cancelled: share of the runs that their author cancels within four minutes.
         failing: share of the jobs that fail because of their own code.
         workflows: whether random runs are those of ``workflow_mix``, with events, dependencies and effects. ``jobs`` is
             then the size of their test matrix. Otherwise a run is a set of independent jobs on a branch of its own.
+        mix: of the workflows. ``measured`` has the shapes of real ones, with jobs on GitHub-hosted runners.
+            ``dangerous`` has many more jobs that a re-run can damage.
+        other_labels: labels of further pools, which some jobs of the measured mix ask for.
         after: seconds from the start of the world until the traffic begins.
         trace: path of a CSV file to replay instead of random runs.
-        trace_label: only the rows with this ``label`` are replayed.
+        trace_label: the jobs with this ``label`` go to the pool. The others in their runs use GitHub-hosted runners.
         trace_from: the value of ``created`` at which the replay begins.
     """
 
     repositories: Annotated[tuple[str, ...], msgspec.Meta(min_length=1)] = ("web", "web", "api", "worker")
     runs_per_hour: Annotated[float, msgspec.Meta(gt=0, le=36_000)] = 60.0
-    jobs: Annotated[float, msgspec.Meta(ge=1, le=256)] = 3.0
-    lasts: Annotated[float, msgspec.Meta(gt=0, le=LONGEST_JOB)] = 180.0
-    spread: Annotated[float, msgspec.Meta(ge=0, le=5)] = 1.0
+    jobs: Annotated[float, msgspec.Meta(ge=1, le=256)] | None = None
+    lasts: Annotated[float, msgspec.Meta(gt=0, le=LONGEST_JOB)] | None = None
+    spread: Annotated[float, msgspec.Meta(ge=0, le=5)] | None = None
     cancelled: _Share = 0.1
     failing: _Share = 0.07
     workflows: bool = False
+    mix: Literal["measured", "dangerous"] = "measured"
+    other_labels: tuple[str, ...] = ()
     after: Seconds = 0.0
     trace: str = ""
     trace_label: str = "linux"
@@ -75,54 +84,6 @@ class PlannedJob:
     duration: float
     outcome: str = "success"
     cancelled_after: float | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class TracedRun:
-    """A run of a trace; ``created`` is in the trace's seconds."""
-
-    created: float
-    jobs: tuple[PlannedJob, ...]
-
-
-def read_trace(path: Path, label: str) -> tuple[TracedRun, ...]:
-    """Return the runs of a CSV file with only their jobs of one label, oldest first.
-
-    Raises:
-        ValueError: the file can't be read, is not a trace, or has no job with the label.
-    """
-    try:
-        with path.open(newline="", encoding="utf-8") as file:
-            reader = csv.DictReader(file, restval="")
-            if not set(_COLUMNS) <= set(reader.fieldnames or ()):
-                raise ValueError(f"{path}: a trace must have the columns {', '.join(_COLUMNS)}")
-            rows = [_row(row, f"{path}:{reader.line_num}") for row in reader if row["label"] == label]
-    except OSError as error:
-        raise ValueError(f"{path}: {error.strerror}") from None
-    except (UnicodeError, csv.Error):
-        raise ValueError(f"{path}: not a UTF-8 CSV file") from None
-    if not rows:
-        raise ValueError(f"{path}: no jobs with the label {label}")
-    rows.sort(key=lambda row: row[0])
-    return tuple(TracedRun(at, tuple(job for _, job in jobs)) for (at, _), jobs in groupby(rows, lambda row: row[0]))
-
-
-def _row(row: dict[str, str], where: str) -> tuple[tuple[float, str], PlannedJob]:
-    def seconds(column: str) -> float:
-        try:
-            return msgspec.convert(float(row[column]), Seconds)
-        except ValueError:
-            raise ValueError(f"{where}: {column} must be a number of seconds") from None
-
-    if row["conclusion"] not in {"success", "failure", "cancelled"}:
-        raise ValueError(f"{where}: conclusion must be success, failure or cancelled")
-    started = bool(row["duration"])
-    job = (
-        PlannedJob(seconds("duration"), row["conclusion"])
-        if started
-        else PlannedJob(LONGEST_JOB, "cancelled", seconds("wait"))
-    )
-    return (seconds("created"), row["run"]), job
 
 
 def draw_duration(random: Random, median: float, spread: float) -> float:
@@ -162,12 +123,18 @@ class TrafficSource:
         self._repositories = tuple(map(self._repository, part.repositories))
         self._runs = 0
         self.runs_on = runs_on
+        self._measured = part.workflows and part.mix == "measured"
+        jobs, lasts, spread = _MEASURED_RUNS if self._measured else _SMALL_RUNS
+        self._jobs, self._lasts = part.jobs or jobs, part.lasts or lasts
+        self._spread = spread if part.spread is None else part.spread
+        # They also stand for the other runners of a GitHub Enterprise Server.
+        github.hosts_runners |= self._measured or bool(part.trace)
         if not part.trace:
             github.timeline.after(part.after + self._pause(), self._arrive)
             return
         for run in read_trace(Path(part.trace), part.trace_label):
             if run.created >= part.trace_from:
-                github.timeline.after(part.after + run.created - part.trace_from, partial(self._queue, run.jobs))
+                github.timeline.after(part.after + run.created - part.trace_from, partial(self._replay, run))
 
     def _repository(self, name: str) -> Repository:
         found = self._github.repository(name)
@@ -180,7 +147,7 @@ class TrafficSource:
 
     def _arrive(self) -> None:
         part, random = self._part, self._random
-        count = 1 + int(random.expovariate(1 / (part.jobs - 0.5))) if part.jobs > 1 else 1
+        count = 1 + int(random.expovariate(1 / (self._jobs - 0.5))) if self._jobs > 1 else 1
         cancelled_after = random.uniform(*_CANCELLED_AFTER) if random.random() < part.cancelled else None
         outcomes = ["failure" if random.random() < part.failing else "success" for _ in range(count)]
         jobs = [PlannedJob(self._duration(), end, cancelled_after) for end in outcomes]
@@ -188,18 +155,30 @@ class TrafficSource:
         self._github.timeline.after(self._pause(), self._arrive)
 
     def _duration(self) -> float:
-        return draw_duration(self._random, self._part.lasts, self._part.spread)
+        return draw_duration(self._random, self._lasts, self._spread)
 
     def _start_workflow(self, jobs: Sequence[PlannedJob]) -> None:
         """Start a run whose test matrix has these jobs."""
-        github, random = self._github, self._random
+        random = self._random
         failing = tuple(place for place, job in enumerate(jobs) if job.outcome == "failure")
         tests = WorkflowJob(lasts=tuple(job.duration for job in jobs), failing=failing, fail_fast=random.random() < 0.5)
         self._runs += 1
-        workflow = draw_workflow(random, self._runs, tests, self._duration)
-        run = github.runs.start(random.choice(self._repositories), workflow, self.runs_on)
-        if jobs[0].cancelled_after is not None:
-            github.timeline.after(jobs[0].cancelled_after, partial(github.runs.withdraw, run))
+        if self._measured:
+            workflow = draw_measured(random, self._runs, tests, self._duration, self._part.other_labels)
+        else:
+            workflow = draw_dangerous(random, self._runs, tests, self._duration)
+        self._start(workflow, jobs[0].cancelled_after)
+
+    def _replay(self, traced: TracedRun) -> None:
+        """Start a run of the trace for a pull request of its own, so that no other run supersedes it."""
+        branch = f"change-{self._github.number('branch')}"
+        self._start(Workflow(jobs=traced.jobs, event="pull_request", ref=branch), traced.cancelled_after)
+
+    def _start(self, workflow: Workflow, cancelled_after: float | None) -> None:
+        github = self._github
+        run = github.runs.start(self._random.choice(self._repositories), workflow, self.runs_on)
+        if cancelled_after is not None:
+            github.timeline.after(cancelled_after, partial(github.runs.withdraw, run))
 
     def _queue(self, jobs: Sequence[PlannedJob]) -> None:
         queue_run(self._github, self._random.choice(self._repositories), self.runs_on, jobs)

@@ -1,12 +1,16 @@
 """Draw the workflows of a team that tests pull requests, deploys its default branch and publishes tags.
 
-The shares are an assumption, not a measurement: the recorded traffic does not show events or dependencies.
+The measured mix takes the shape of its runs from 250 workflow files of 23 public repositories that use their own
+runners. Those are shares of files, not of runs. The dangerous mix has far more jobs that a re-run can damage.
+In both, the shares of the events are an assumption, and only ``ci.yml`` can safely run twice.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from random import Random
 
-from monitor.sim.workflows import Workflow, WorkflowJob
+from msgspec.structs import replace
+
+from monitor.sim.workflows import HOSTED_LABEL, Workflow, WorkflowJob
 
 SHARES = {
     "pull_request": 55, "push": 20, "merge_group": 8, "schedule": 5, "workflow_dispatch": 4, "tag": 3,
@@ -19,9 +23,43 @@ _FOLLOW_UP = 0.25
 
 _SHORT = (15.0,)
 
+MEASURED = {
+    "needs": 0.6, "always": 0.11, "fail-fast": 0.11, "max-parallel": 0.1, "cancel-in-progress": 0.59, "hosted": 0.25,
+    "several labels": 0.65,
+}  # fmt: skip
+"""Share of the measured workflows for pull requests that have each feature; of all workflows for ``max-parallel``."""
 
-def draw_workflow(random: Random, number: int, tests: WorkflowJob, duration: Callable[[], float]) -> Workflow:
-    """Return the workflow of a run.
+
+def draw_measured(
+    random: Random, number: int, tests: WorkflowJob, duration: Callable[[], float], other_labels: Sequence[str]
+) -> Workflow:
+    """Return the workflow of a run of the measured mix; ``other_labels`` are those of further pools.
+
+    The other arguments are those of ``draw_dangerous``.
+    """
+    has = {feature: random.random() < share for feature, share in MEASURED.items()}
+    most = (len(tests.lasts) + 1) // 2 if has["max-parallel"] else 0
+    matrix = replace(tests, fail_fast=has["fail-fast"], max_parallel=most)
+    workflow = draw_dangerous(random, number, matrix, duration)
+    # Deployments and releases keep their jobs; the measured files say too little about them.
+    if workflow.event not in {"pull_request", "merge_group"}:
+        return workflow
+    jobs = {"test": matrix}
+    if has["needs"]:
+        jobs = {"setup": WorkflowJob(lasts=_SHORT), "test": replace(matrix, needs=("setup",))}
+    if has["hosted"]:
+        jobs["hosted"] = WorkflowJob(runs_on=HOSTED_LABEL, lasts=(duration(),))
+    if has["several labels"] and other_labels:
+        jobs["other"] = WorkflowJob(runs_on=random.choice(other_labels), lasts=(duration(),))
+    if has["always"]:
+        jobs["report"] = WorkflowJob(needs=tuple(jobs), lasts=_SHORT, when=("always()",))
+    if has["cancel-in-progress"]:
+        return replace(workflow, jobs=jobs)
+    return replace(workflow, jobs=jobs, concurrency="", cancel_in_progress=False)
+
+
+def draw_dangerous(random: Random, number: int, tests: WorkflowJob, duration: Callable[[], float]) -> Workflow:
+    """Return the workflow of a run of the dangerous mix.
 
     Args:
         random: source of all choices.

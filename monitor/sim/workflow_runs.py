@@ -15,6 +15,7 @@ from monitor.sim.timeline import Timeline
 from monitor.sim.workflows import OUTPUT, Workflow
 
 _WORST = ("failure", "cancelled", "skipped")
+_NOT_ADMITTED = frozenset({JobState.REQUESTED, JobState.PENDING})
 _KEPT = 2000
 """Maximum number of effects that are kept, and of ended runs that can be re-run."""
 
@@ -95,6 +96,15 @@ class WorkflowRun:
     def key(self, name: str) -> str:
         """Return the key in the workflow of the job with this name."""
         return next(key for key, job in self.workflow.jobs.items() if name in job.names(key))
+
+    def matrix(self, key: str) -> list[Job]:
+        """Return the unfinished jobs that have this key in the workflow."""
+        return [job for job in self.unfinished if self.key(job.name) == key]
+
+    def has_turn(self, key: str) -> bool:
+        """Return whether ``max_parallel`` allows another job of a matrix to be queued."""
+        most = self.workflow.jobs[key].max_parallel
+        return not most or sum(job.state not in _NOT_ADMITTED for job in self.matrix(key)) < most
 
     def result(self, key: str) -> str:
         """Return ``needs.KEY.result``; empty until all jobs of its matrix have ended."""
@@ -193,9 +203,13 @@ class WorkflowRuns:
         if job.conclusion == "success":
             run.outputs[key] = self._github.label(run.repository, planned.output)
         if job.conclusion == "failure" and planned.fail_fast:
-            for other in run.unfinished:
-                if run.key(other.name) == key:
-                    self._end(other, unwanted=True)
+            # Those that ``max_parallel`` holds come first, so that the end of another does not release them.
+            for other in sorted(run.matrix(key), key=lambda other: other.state is not JobState.PENDING):
+                self._end(other, unwanted=True)
+        if planned.max_parallel and not run.pending and run.allows(key):
+            held = (other for other in run.matrix(key) if other.state is JobState.PENDING)
+            if following := next(held, None):
+                self._admit(run, following)
         self._advance(run)
         if not run.unfinished:
             self._leave_group(run)
@@ -271,9 +285,10 @@ class WorkflowRuns:
         return job
 
     def _admit(self, run: WorkflowRun, job: Job) -> None:
-        """Queue a job, unless it has to wait for its concurrency group or an approval."""
-        planned = run.workflow.jobs[run.key(job.name)]
-        if run.pending:
+        """Queue a job, unless it has to wait for its concurrency group, its turn in a matrix or an approval."""
+        key = run.key(job.name)
+        planned = run.workflow.jobs[key]
+        if run.pending or not run.has_turn(key):
             self._github.hold(job, JobState.PENDING)
         elif planned.environment:
             self._github.hold(job, JobState.WAITING)

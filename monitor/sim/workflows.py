@@ -13,6 +13,9 @@ _Seconds = Annotated[float, msgspec.Meta(ge=0, le=1e9)]
 OUTPUT = "needs."
 """Prefix of a ``runs_on`` that is the output of another job."""
 
+HOSTED_LABEL = "ubuntu-latest"
+"""The ``runs_on`` of generated jobs that run outside of the fleet."""
+
 
 class WorkflowJob(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
     """A job of a workflow.
@@ -22,6 +25,7 @@ class WorkflowJob(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
         lasts: seconds that it runs; with several values it is a matrix, with one job for each.
         failing: positions in ``lasts`` of the jobs that fail because of their own code.
         fail_fast: whether a failed job of the matrix cancels the others.
+        max_parallel: most jobs of the matrix that are queued or running at once; 0 for all. The others are ``pending``.
         when: its ``if``; it runs if one of these holds.
         output: a text or ``vars.NAME``, which is read when the job ends.
         environment: if set, each attempt waits for an approval, which comes after ``approved_after`` or never.
@@ -33,6 +37,7 @@ class WorkflowJob(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     lasts: Annotated[tuple[_Seconds, ...], msgspec.Meta(min_length=1, max_length=256)] = (30.0,)
     failing: tuple[int, ...] = ()
     fail_fast: bool = True
+    max_parallel: Annotated[int, msgspec.Meta(ge=0)] = 0
     when: tuple[Condition, ...] = msgspec.field(default=("success()",), name="if")
     output: str = ""
     environment: str = ""

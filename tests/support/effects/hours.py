@@ -54,7 +54,8 @@ def _trouble(random):
 async def play(seed: int) -> Result:
     """Play one hour twice: without a fault or a daemon, and with both."""
     random = Random(f"effects {seed}")  # noqa: S311 - the hour must repeat itself
-    traffic = TrafficPart(runs_per_hour=random.choice([60.0, 180.0]), jobs=2.0, lasts=60.0, workflows=True)
+    rate = random.choice([60.0, 180.0])
+    traffic = TrafficPart(runs_per_hour=rate, jobs=2.0, lasts=60.0, workflows=True, mix="dangerous")
     changes = {
         "defaults": {"rescue": "auto", "overflow": random.choice(["never", "on-failure"])},
         "automation": {"rescue_events": random.choice([[], [], ["tag", "workflow_dispatch", "issue_comment"]])},

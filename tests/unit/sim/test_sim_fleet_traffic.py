@@ -9,6 +9,7 @@ from monitor.sim.build import BadWorld, build, read
 from monitor.sim.timeline import SimClock
 from monitor.sim.traffic import TrafficPart, read_trace
 from monitor.sim.waits import Waits
+from monitor.sim.workflows import Workflow, WorkflowJob
 
 POOL = "arc-linux"
 HEADER = "created,wait,duration,run,label,repository,conclusion\n"
@@ -17,7 +18,10 @@ TRACE = f"""{HEADER}\
 1100,4,30,2,linux,r1,success
 1100,4,40,2,linux,r1,failure
 1100,4,99,2,macos,r1,success
+1100,36,20,2,late,r1,success
 1200,3,,3,linux,r1,cancelled
+1300,5,200,4,linux,r1,cancelled
+1300,9,195,4,windows,r1,cancelled
 """
 
 
@@ -57,13 +61,52 @@ def test_random_traffic_has_bursts_long_tails_failures_and_cancellations():
 
 def test_trace_is_replayed_from_an_offset(tmp_path):
     (tmp_path / "trace.csv").write_text(TRACE)
-    first, second, cancelled = jobs_of(600, trace=str(tmp_path / "trace.csv"), trace_from=1000)
-    assert (first.created_at - SimClock().now(), first.run_id) == (100, second.run_id)
-    assert [(job.completed_at - job.started_at, job.conclusion) for job in (first, second)] == [
-        (pytest.approx(30), "success"),
-        (pytest.approx(40), "failure"),
+    jobs = jobs_of(250, trace=str(tmp_path / "trace.csv"), trace_from=1000)
+    first, second, macos, late, cancelled = jobs
+    assert (first.created_at - SimClock().now(), {job.run_id for job in jobs[:4]}) == (100, {first.run_id})
+    assert [(job.label, round(job.completed_at - job.started_at), job.conclusion) for job in jobs[:4]] == [
+        (POOL, 30, "success"),
+        (POOL, 40, "failure"),
+        ("ubuntu-latest", 99, "success"),
+        ("ubuntu-latest", 20, "success"),
     ]
+    assert (macos.created_at, late.created_at) == (second.created_at, first.completed_at)
     assert (cancelled.started_at, cancelled.withdrawn_at - cancelled.created_at) == (None, 3)
+
+
+@pytest.mark.parametrize("fault", ["", "runners_pending"])
+def test_cancelled_run_of_a_trace_ends_as_a_whole_also_if_a_job_never_started(fault, tmp_path):
+    (tmp_path / "trace.csv").write_text(TRACE)
+    jobs = jobs_of(400, fault=fault, trace=str(tmp_path / "trace.csv"), trace_from=1250)
+    assert [(job.conclusion, job.withdrawn_at - job.created_at) for job in jobs] == [("cancelled", 200)] * 2
+
+
+def test_measured_mix_has_long_jobs_on_several_labels():
+    world, clock = started(0, traffic={POOL: TrafficPart(workflows=True, runs_per_hour=3600, other_labels=("gpu",))})
+    world.github.dispatch = lambda: None
+    run(world, clock, 400)
+    workflows = [world.github.runs.get(number).workflow for number in {job.run_id for job in world.jobs.live()}]
+    tested = [workflow.jobs for workflow in workflows if workflow.event == "pull_request"]
+
+    def share(has):
+        return sum(any(map(has, jobs.values())) for jobs in tested) / len(tested)
+
+    assert share(lambda job: job.runs_on == "ubuntu-latest") == pytest.approx(0.25, abs=0.08)
+    assert share(lambda job: job.runs_on == "gpu") == pytest.approx(0.65, abs=0.08)
+    assert share(lambda job: job.max_parallel) == pytest.approx(0.1, abs=0.05)
+    assert median(seconds for jobs in tested for seconds in jobs["test"].lasts) == pytest.approx(800, rel=0.1)
+
+
+@pytest.mark.parametrize(("failing", "starts"), [((), 5), ((0,), 2)])
+def test_max_parallel_holds_the_rest_of_a_matrix(failing, starts):
+    world, clock = started(interval=0)
+    matrix = WorkflowJob(lasts=(60.0, 90.0, 60.0, 60.0, 60.0), max_parallel=2, failing=failing)
+    played = world.github.runs.start(world.github.repository("web"), Workflow(jobs={"test": matrix}), POOL)
+    assert [job.status for job in played.jobs.values()] == ["queued"] * 2 + ["pending"] * 3
+    run(world, clock, 600)
+    ran = [job for job in played.jobs.values() if job.started_at]
+    assert (len(ran), played.unfinished) == (starts, [])
+    assert max(sum(other.started_at <= job.started_at < other.completed_at for other in ran) for job in ran) == 2
 
 
 @pytest.mark.parametrize(
