@@ -1,5 +1,6 @@
 """Simulate ARC in one cluster: the controller and its scale sets."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from monitor.sim.arc_objects import RUNNER_IMAGE, UNLIMITED, Installation, behaviour
@@ -51,7 +52,8 @@ class Arc:
         node_room: how many runner pods fit on the nodes; None without a limit.
         jobs_fail_after: seconds after which jobs fail; None if jobs succeed. ``jobs_fail_share`` is their share.
         evicts_after: seconds after which the kubelet evicts a runner with a job; None if it evicts none.
-            ``evicts_share`` is the share evicted. With ``evicts_by_limit`` they exceed their own memory limit.
+            ``evicts_share`` is the share evicted. ``evict`` is what happens to each of them.
+        message_delay: seconds until a listener learns which job a runner has started.
         job_pods_stuck: why the pods of jobs don't start, one of ``job_pod.REASONS``; empty if they do.
         slow_starts: number of the next runner pods that take ``slow_start`` seconds to start.
         scales_up: whether those slow pods wait for a node that the cluster's autoscaler adds.
@@ -98,7 +100,8 @@ class Arc:
         self.jobs_fail_share = 1.0
         self.evicts_after: float | None = None
         self.evicts_share = 1.0
-        self.evicts_by_limit = False
+        self.evict: Callable[[EphemeralRunner], None] = EphemeralRunner.evict
+        self.message_delay = 0.0
         self.job_pods_stuck = ""
         self.slow_starts = 0
         self.slow_start = 0.0
@@ -290,8 +293,7 @@ class Arc:
             scale_set.register()
             for listener in scale_set.listeners.values():
                 listener.reconcile()
-            scale_set.reconcile()
-            scale_set.count()
+            scale_set.scale(scale_set.desired)
 
     def _write_controller(self) -> None:
         status = deployment_status(1, int(not self.controller_down))

@@ -37,6 +37,8 @@ class Behaviour:
         has_strategy: the controller has ``--update-strategy``; ``eventual`` removes the listener after each change of
             the scale set until all its runners have ended. Otherwise the listener stays while runners are replaced.
         spares_busy_pods: the pod of a runner that was deleted by hand stays until GitHub reports its job as ended.
+        marks_finished: a runner is ``Succeeded`` between the end of its job and its deletion; otherwise it is deleted
+            as ``Running``.
         marks_outdated: a runner whose version GitHub refuses (exit code 7) makes its scale set ``Outdated``; otherwise
             it counts as another failed pod.
         parks_listener: the listener of an outdated scale set stays, without a pod; otherwise it is deleted.
@@ -49,12 +51,14 @@ class Behaviour:
     counts_runners: bool = True
     has_strategy: bool = True
     spares_busy_pods: bool = True
+    marks_finished: bool = True
     marks_outdated: bool = False
     parks_listener: bool = False
 
 
 CHANGES: tuple[tuple[tuple[int, ...], str, Mapping[str, object]], ...] = (
     ((0, 12), "ARC#4059", {"gives_up": False, "backs_off": True}),
+    ((0, 13), "ARC#4239", {"marks_finished": False}),
     ((0, 13, 1), "ARC#4305", {"retries_quota": True}),
     ((0, 14), "ARC#4404", {"marks_outdated": True}),
     ((0, 15), "ARC#4516, 8ee0f289", {"has_strategy": False}),
@@ -122,6 +126,11 @@ class Installation:
     def image(self) -> str:
         """Image of the controller and its listeners."""
         return f"ghcr.io/actions/gha-runner-scale-set-controller:{self.version}"
+
+    @property
+    def listener_program(self) -> str:
+        """Name of the listener's executable."""
+        return "ghalistener" if self._since(0, 8) else "github-runnerscaleset-listener"
 
     def _since(self, *release: int) -> bool:
         return since(self.version, *release)
@@ -384,7 +393,7 @@ class Installation:
                     {
                         "name": LISTENER,
                         "image": listener["spec"]["image"],
-                        "command": ["/ghalistener" if self._since(0, 8) else "/github-runnerscaleset-listener"],
+                        "command": [f"/{self.listener_program}"],
                         "env": [{"name": "LISTENER_CONFIG_PATH", "value": "/etc/gha-listener/config.json"}],
                         "volumeMounts": [
                             {"name": "listener-config", "mountPath": "/etc/gha-listener", "readOnly": True}
@@ -442,15 +451,17 @@ class Installation:
             "spec": {"containers": [{"name": "job", "image": "node:22"}], "restartPolicy": "Never"},
         }
 
-    def job_status(self, job_id: str, request_id: int, repository: str, run_id: int) -> Json:
+    def job_status(
+        self, job_id: str, request_id: int, repository: str, run_id: int, workflow_ref: str = "", name: str = "build"
+    ) -> Json:
         """Return the status fields that the listener adds to an EphemeralRunner when its job starts."""
         return {
-            "jobRequestId": request_id,
+            **({"jobRequestId": request_id} if request_id else {}),  # ARC leaves out 0
             **({"jobId": job_id} if self._since(0, 13) else {}),
             "jobRepositoryName": repository,
-            "jobWorkflowRef": f"{repository}/.github/workflows/ci.yml@refs/heads/main",
+            "jobWorkflowRef": workflow_ref or f"{repository}/.github/workflows/ci.yml@refs/heads/main",
             "workflowRunId": run_id,
-            "jobDisplayName": "build",
+            "jobDisplayName": name,
         }
 
     def _handed_down(self, runner_set: Json, component: str) -> dict[str, str]:

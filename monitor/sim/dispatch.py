@@ -21,14 +21,15 @@ from monitor.sim.workflow_runs import WorkflowRuns
 
 
 def job_message(job: Job, kind: str) -> dict[str, object]:
-    """Return a job message in the queue's format."""
+    """Return a job message in the queue's format. Its ``jobId`` is a GUID, not the job's id in the REST API."""
+    ref = f"pull/{job.run_id}/merge" if job.trigger.event == "pull_request" else f"heads/{job.branch or 'main'}"
     return {
         "messageType": kind,
         "runnerRequestId": job.id,
         "repositoryName": job.repository.name,
         "ownerName": job.repository.owner,
-        "jobId": str(job.id),
-        "jobWorkflowRef": f"{job.repository.full_name}/.github/workflows/{job.trigger.file}@refs/heads/main",
+        "jobId": f"00000000-0000-5000-a000-{job.id:012x}",
+        "jobWorkflowRef": f"{job.repository.full_name}/.github/workflows/{job.trigger.file}@refs/{ref}",
         "jobDisplayName": job.name,
         "workflowRunId": job.run_id,
         "eventName": job.trigger.event,
@@ -111,6 +112,7 @@ class Dispatch(Estate):
         write_faults: the active faults of cancellations and re-runs.
         broken: seconds after which every job of a repository fails, by repository id.
         watchers: called with each job whose state has changed, as REST shows it.
+        zero_request_ids: messages about assigned jobs have the request id 0, as a listener's log of March 2026 shows.
         deviations: ways in which this GitHub differs from what arc-monitor assumes.
         hosts_runners: whether there are GitHub-hosted runners, which a GitHub Enterprise Server lacks. A simulated
             GitHub on this machine has them.
@@ -130,6 +132,7 @@ class Dispatch(Estate):
         self.runs = WorkflowRuns(self)
         self.broken: dict[int, float] = {}
         self.watchers: list[Callable[[Job], None]] = []
+        self.zero_request_ids = False
         self.deviations: set[Deviation] = set()
         address = GitHubUrl.parse(url)
         self.hosts_runners = address.hosted or address.host == "127.0.0.1"
@@ -354,7 +357,7 @@ class Dispatch(Estate):
 
     def _offer(self, job: Job) -> None:
         job.offers += 1
-        offer = job.offers
+        offer = job.scale_set_id, job.offers
         session = self.scale_sets[job.scale_set_id or 0].session
         # A simulated listener accepts every job; one that connects over HTTP accepts jobs by ``acquire``.
         job.acquired = job.acquired or session is None or bool(session.cluster)
@@ -369,15 +372,16 @@ class Dispatch(Estate):
         self._tell(job, "JobAssigned")
         self.match(self.scale_sets[job.scale_set_id or 0])
 
-    def _not_taken(self, job: Job, offer: int) -> None:
-        if job.state is not JobState.ASSIGNED or job.offers != offer:
+    def _not_taken(self, job: Job, offer: tuple[int | None, int]) -> None:
+        """Handle a job that no runner took; ``offer`` is its scale set then, and the number of the offer."""
+        if job.state is not JobState.ASSIGNED or (job.scale_set_id, job.offers) != offer:
             return
         if Deviation.REASSIGNS in self.deviations and job.scale_set_id in self.scale_sets:
             self._tell(job, "JobCompleted", result="canceled")
             del self.scale_sets[job.scale_set_id].jobs[job.id]
             job.state, job.scale_set_id = JobState.QUEUED, None
             self._enqueue(job)
-        elif offer < OFFERS:
+        elif job.offers < OFFERS:
             self._tell(job, "JobCompleted", result="canceled")
             self._offer(job)
         elif self.ends_stranded:
@@ -434,12 +438,18 @@ class Dispatch(Estate):
         self.runs.job_ended(job)
         self.dispatch()
 
+    def message(self, job: Job, kind: str) -> dict[str, object]:
+        """Return a message about a job for its listener."""
+        # A listener acquires an available job by its request id.
+        zeroed = self.zero_request_ids and kind != "JobAvailable"
+        return job_message(job, kind) | ({"runnerRequestId": 0} if zeroed else {})
+
     def _tell(self, job: Job, kind: str, **more: object) -> None:
         scale_set = self.scale_sets.get(job.scale_set_id or 0)
         if scale_set is None or scale_set.session is None:
             return
         session = scale_set.session
-        session.inbox.append(job_message(job, kind) | more)
+        session.inbox.append(self.message(job, kind) | more)
         if session.wake is not None:
             session.wake()
 

@@ -308,12 +308,17 @@ class GitHub(Dispatch):
         return scale_set
 
     def delete_scale_set(self, scale_set_id: int) -> None:
-        """Delete a scale set and its session; its queued jobs are stuck."""
+        """Delete a scale set and its session. Its jobs that have no runner are queued again for all scale sets.
+
+        That follows ARC's ADR of 2022-10-27 on the lifetime of a scale set. It is unconfirmed: ARC#4027 saw otherwise.
+        """
         scale_set = self.scale_set(scale_set_id)
         del self.scale_sets[scale_set_id]
         for job in scale_set.jobs.values():
             if job.state is not JobState.RUNNING:
-                job.state = JobState.STRANDED
+                job.state, job.scale_set_id, job.cluster = JobState.QUEUED, None, ""
+                self._queue[job.id] = job
+        self.dispatch()
         if scale_set.session is not None:
             self._sessions.pop(scale_set.session.id, None)
         if scale_set.session is not None and scale_set.session.wake is not None:
@@ -434,12 +439,12 @@ class GitHub(Dispatch):
         if scale_set is not None:
             scale_set.runners.pop(runner.id, None)
 
-    def lose_runner(self, runner: Runner) -> None:
-        """Lose contact with a runner: it is soon offline, its job fails in 10 minutes, and it is removed in a day."""
+    def lose_runner(self, runner: Runner, conclusion: str = "failure") -> None:
+        """Lose contact with a runner: it is soon offline, its job ends in 10 minutes, and it is removed in a day."""
         runner.lost_at, runner.on_job, runner.on_end = self.timeline.now, None, None
         if runner.job is not None:
             job = runner.job
-            self.timeline.after(LOST_JOB_SECONDS, lambda: self.end_job(job, "failure"))
+            self.timeline.after(LOST_JOB_SECONDS, lambda: self.end_job(job, conclusion))
         self.timeline.after(LOST_RUNNER_SECONDS, lambda: self.remove_runner(runner))
 
     def runner_seen(self, runner: Runner) -> tuple[bool, bool]:

@@ -1,5 +1,6 @@
 """Build the parts that Kubernetes itself writes: statuses of Deployments and pods, and owner references."""
 
+from collections.abc import Iterable
 from typing import Any
 
 from monitor.sim.timeline import rfc3339
@@ -55,6 +56,28 @@ def scheduled(pod: Json, node: str = "node-1", at: float | None = None) -> Json:
     }
 
 
+def accepted(pod: Json, node: str, at: float) -> Json:
+    """Return a new pod that was bound to a node at a time, and that the node's kubelet has accepted."""
+    bound = scheduled(pod, node, at)
+    conditions = pod_conditions(ready=False, at=at, scheduled_at=at)
+    return {**bound, "status": {**bound["status"], "startTime": rfc3339(at), "conditions": conditions}}
+
+
+def ended_conditions(pod: Json, reason: str, at: float) -> list[Json]:
+    """Return the conditions of a pod after its container has ended, which overwrites when it became ready."""
+    ended = {"status": "False", "reason": reason, **_since(at)}
+    conditions = pod["status"].get("conditions", ())
+    return [{**one, **ended} if one["type"] in {"Ready", "ContainersReady"} else one for one in conditions]
+
+
+def field_manager(name: str, at: float, status_fields: Iterable[str] = ()) -> Json:
+    """Return the entry in ``managedFields`` of a program that wrote an object of ARC, or these fields of its status."""
+    written: Json = {f"f:{field}": {} for field in sorted(status_fields)}
+    part = {"fieldsV1": {"f:status": written}, "subresource": "status"} if written else {"fieldsV1": {"f:spec": {}}}
+    entry = {"manager": name, "operation": "Update", "apiVersion": API_VERSION, "fieldsType": "FieldsV1"}
+    return {**entry, "time": rfc3339(at), **part}
+
+
 def _since(at: float | None) -> Json:
     return {} if at is None else {"lastTransitionTime": rfc3339(at)}
 
@@ -100,7 +123,8 @@ def terminated(code: int, reason: str, started: float, finished: float) -> Json:
 def disrupted(pod: Json, reason: str, at: float) -> Json:
     """Return a pod with the condition that a component sets before it ends the pod (Kubernetes 1.26 and later)."""
     condition = {"type": "DisruptionTarget", "status": "True", "reason": reason, **_since(at)}
-    return {**pod, "status": {**pod["status"], "conditions": [condition, *pod["status"]["conditions"]]}}
+    others = [one for one in pod["status"].get("conditions", ()) if one["type"] != condition["type"]]
+    return {**pod, "status": {**pod["status"], "conditions": [condition, *others]}}
 
 
 def owner(obj: Json, kind: str) -> list[Json]:

@@ -4,16 +4,20 @@ When the container terminates, with any exit code, ARC deletes the pod and creat
 back-off or restart count. During a session conflict this happens about 20 times a minute.
 """
 
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
+from functools import partial
+from typing import TYPE_CHECKING, Any
 
 from monitor.sim.arc_objects import LISTENER
 from monitor.sim.github import ScaleSetNotFound, SessionConflict
 from monitor.sim.job_metrics import JobMetrics
+from monitor.sim.jobs import JobState
 from monitor.sim.kube_objects import (
     NODE_GRACE_SECONDS,
     TOLERATION_SECONDS,
     Json,
     container_status,
+    field_manager,
     pod_conditions,
     scheduled,
     terminated,
@@ -32,6 +36,8 @@ _RETRIES_SECONDS = 15.0
 _SEEN_DEAD_SECONDS = 0.4
 _REMADE_SECONDS = 0.6
 _READ_SECONDS = 0.2
+_POLL_SECONDS = 50.0
+"""Seconds after which GitHub answers a poll without a message."""
 _BACKOFF_SECONDS = 10.0
 _BACKOFF_LIMIT_SECONDS = 300.0
 
@@ -59,6 +65,7 @@ class Listener:
         self.dies_after = 0.0
         self.restarts = 0
         self._life = 0
+        self._reads = 0
         self._started_at = 0.0
         self._jobs = JobMetrics()
         self._gone = False
@@ -248,9 +255,13 @@ class Listener:
             return
         log, timeline = self.arc.cluster.log(self.uid), self.arc.timeline
         log.beat = lambda at: self.texts.info(at, "Getting next message", lastMessageID=0)
-        log.beat_every, log.beats_from = timeline.paced(50.0), timeline.now
+        log.beat_every, log.beats_from = timeline.paced(_POLL_SECONDS), timeline.now
         if self.dies_after:
             self.fail(self.texts.empty_answer(), self.dies_after)
+        # GitHub delivers the messages that no earlier listener has acknowledged.
+        for job in self.arc.github.scale_sets[number].jobs.values():
+            if job.state is JobState.RUNNING:
+                self._write_job(self.arc.github.message(job, "JobStarted"))
         self._woken()
 
     def _woken(self) -> None:
@@ -266,13 +277,43 @@ class Listener:
             return
         for message in session.inbox:
             self._jobs.count(message)
+            if message["messageType"] == "JobStarted":
+                self._later(self.arc.message_delay, partial(self._write_job, message))
         session.inbox.clear()
         assigned = len(github_set.jobs) + github_set.miscounted
         desired = min(self.scale_set.max_runners, self.scale_set.min_runners + assigned)
         if desired != self.scale_set.desired:
             bounds = {"min": self.scale_set.min_runners, "max": self.scale_set.max_runners}
             self._info("Calculated target runner count", **{"assigned job": assigned, "decision": desired}, **bounds)
-        self.scale_set.scale(desired)
+        self.scale_set.request(desired)
+        self._reads += 1
+        if self.scale_set.min_runners == self.scale_set.desired < len(self.scale_set.runners):
+            self._later(_POLL_SECONDS, partial(self._poll_ended, self._reads))
+
+    def _poll_ended(self, reads: int) -> None:
+        """Have spare runners removed. ARC does that only without jobs, and after a poll without a message."""
+        if reads == self._reads and self.session is not None:
+            self.scale_set.scale(self.scale_set.desired)
+
+    def _write_job(self, message: Mapping[str, Any]) -> None:
+        """Write a started job into the status of its EphemeralRunner. The message is dropped if that is gone."""
+        cluster, objects, key = self.arc.cluster, self.arc.objects, (self.scale_set.namespace, message["runnerName"])
+        runner = cluster.get("ephemeralrunners", *key)
+        if runner is None or "workflowRunId" in runner["status"]:
+            return
+        fields = objects.job_status(
+            message["jobId"],
+            message["runnerRequestId"],
+            f"{message['ownerName']}/{message['repositoryName']}",
+            message["workflowRunId"],
+            message["jobWorkflowRef"],
+            message["jobDisplayName"],
+        )
+        manager = field_manager(objects.listener_program, self.arc.timeline.now, fields)
+        if runner["status"].get("phase") == "Pending":  # since 0.15.0
+            fields["phase"] = "Running"
+        metadata = {"managedFields": [*runner["metadata"]["managedFields"], manager]}
+        cluster.patch("ephemeralrunners", *key, status=fields, metadata=metadata)
 
     # Exit and replacement.
 

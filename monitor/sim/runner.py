@@ -1,14 +1,18 @@
-"""Simulate an ephemeral runner: it is registered at GitHub, starts as a pod, runs one job, and is deleted."""
+"""Simulate an ephemeral runner: it is registered at GitHub, starts as a pod, runs one job, and is deleted.
 
+The order of the changes to its two objects, and the seconds between them, follow recordings of ARC 0.14.2.
+"""
+
+from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING
 
 from monitor.sim import kube_objects
 from monitor.sim.arc_objects import RUNNER
-from monitor.sim.github import LOST_JOB_SECONDS
 from monitor.sim.job_pod import PREPARE_SECONDS, PendingJobPod
 from monitor.sim.jobs import Job
-from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS
+from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS, Json
 from monitor.sim.organization import Runner
 from monitor.sim.timeline import Action, rfc3339
 
@@ -16,7 +20,13 @@ if TYPE_CHECKING:
     from monitor.sim.scale_set import RunnerScaleSet
 
 _START_SECONDS = (6.0, 12.0)
-_GONE_SECONDS = 1.0
+_EXIT_SECONDS = 1.0
+"""Seconds from the end of a job, or from SIGTERM, until the pod shows that the runner has exited."""
+_POD_GONE_SECONDS = 2.0
+"""Seconds for which a pod outlives its EphemeralRunner."""
+GRACE_SECONDS = 30.0
+"""Kubernetes' default for ``terminationGracePeriodSeconds``."""
+_SIGKILL, _SIGTERM = 137, 143
 _CRASH_SECONDS = 2.0
 _SCALE_UP_SECONDS = 10.0
 _SCHEDULER = "default-scheduler"
@@ -26,6 +36,26 @@ _MOST_FAILURES = 5
 _QUOTA_RETRY_SECONDS = 30.0
 _QUOTA_PATIENCE_SECONDS = 600.0
 """ARC tries to create a pod above the quota every 30 s, and replaces the EphemeralRunner after 10 minutes."""
+
+
+@dataclass(frozen=True, slots=True)
+class LostJobEnd:
+    """How a job ends whose runner is taken away.
+
+    Attributes:
+        conclusion: ``failure``, or ``cancelled`` as users of spot nodes report (runs-on/runs-on#249, ARC#3650).
+        silent: the runner does not report, so GitHub ends the job after ten minutes. Otherwise it ends at once.
+    """
+
+    conclusion: str = "failure"
+    silent: bool = True
+
+    def __post_init__(self) -> None:
+        if self.conclusion not in {"failure", "cancelled"}:
+            raise ValueError("conclusion must be failure or cancelled")
+
+
+FAILS_SILENTLY = LostJobEnd()
 
 
 class EphemeralRunner:
@@ -52,6 +82,8 @@ class EphemeralRunner:
         self.job_pod: PendingJobPod | None = None
         self._gone = False
         self._lost = False
+        self._had_job = False
+        self._started_at = 0.0
         self._node = "node-1"
         self._scheduled_at: float | None = None
         self._pulls = False
@@ -70,6 +102,11 @@ class EphemeralRunner:
         return self.left_over or self.registered.job is not None
 
     @property
+    def removable(self) -> bool:
+        """Whether ARC may remove it when there are too many: it has not failed, and ARC knows of no job."""
+        return not self._had_job and self.phase != "Failed"
+
+    @property
     def has_pod(self) -> bool:
         """Whether its pod exists."""
         return self._pod() is not None
@@ -77,12 +114,13 @@ class EphemeralRunner:
     @property
     def needs_node(self) -> bool:
         """Whether its pod exists and has not ended."""
-        return self.phase in {"Pending", "Running"} and self.has_pod
+        return self.phase in {"Pending", "Running"} and not self._gone and self.has_pod
 
     def bind(self, node: str, pull_seconds: float) -> None:
         """Place its pod on an autoscaled node, which has the image after the given simulated seconds."""
         self._node, self._pulls = node, pull_seconds > 0
         self._schedule()
+        self._report_node()
         if self._pulls:
             self.event("Pulling", f'Pulling image "{self.scale_set.runner_image}"')
         self._later(pull_seconds + self._start_seconds(), self.start)
@@ -109,15 +147,17 @@ class EphemeralRunner:
             self._pending(stuck)
             return
         now, image = self.arc.timeline.now, self.scale_set.runner_image
-        if self.arc.nodes is None:
+        if self._scheduled_at is None:
             self._schedule()
+        if self.arc.nodes is None:
+            self._report_node()
         present = f'Container image "{image}" already present on machine'
         self.event("Pulled", f'Successfully pulled image "{image}"' if self._pulls else present)
         self.event("Started", f"Started container {RUNNER}")
-        self.phase = "Running"
+        self.phase, self._started_at = "Running", now
         running = kube_objects.container_status(RUNNER, image, {"running": {"startedAt": rfc3339(now)}})
         conditions = kube_objects.pod_conditions(ready=True, at=now, scheduled_at=self._scheduled_at)
-        self._pod_status(phase="Running", startTime=rfc3339(now), conditions=conditions, containerStatuses=[running])
+        self._pod_status(phase="Running", conditions=conditions, containerStatuses=[running])
         self._status(phase=self.arc.behaviour.idle_phase, ready=True)
         self.scale_set.count()
         if self.arc.runners_failing:
@@ -138,62 +178,113 @@ class EphemeralRunner:
 
     def vanish(self) -> None:
         """Delete the runner with its node, without deregistering it."""
-        self.arc.github.lose_runner(self.registered)
+        self._lose_contact(FAILS_SILENTLY)
+        self._delete_pod()
         self.delete()
 
-    def lose_pod(self) -> None:
-        """Delete its pod during a job; the EphemeralRunner stays ``Running`` until GitHub has failed the job."""
-        self._disrupt("EvictionByEvictionAPI")
-        self.arc.github.lose_runner(self.registered)
-        self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
-        self._later(LOST_JOB_SECONDS, self._replace)
-        self._lost = True
+    def drain(self, end: LostJobEnd = FAILS_SILENTLY, grace: float = GRACE_SECONDS) -> None:
+        """Evict its pod through the Eviction API, as a drain does.
 
-    def shut_down(self) -> None:
+        A silent runner ignores SIGTERM, and finishes its job if that takes less than the grace period.
+        """
+        self._disrupt("EvictionByEvictionAPI")
+        self._mark_deleted("pods", grace)
+
+        def stop() -> None:
+            if self.phase == "Running":
+                self._kill(end, deletes_pod=True)
+
+        if end.silent:
+            self._while_alive(grace, stop)
+        else:
+            stop()
+
+    def shut_down(self, end: LostJobEnd = FAILS_SILENTLY) -> None:
         """End its pod during a job, as the kubelet of a reclaimed spot node does."""
         self._disrupt("TerminationByKubelet")
-        self._killed("Error", reason="Terminated", message="Pod was terminated in response to imminent node shutdown.")
+        message = "Pod was terminated in response to imminent node shutdown."
+        self._kill(end, status={"reason": "Terminated", "message": message})
 
-    def lose_node(self) -> None:
-        """Lose the node: the pod becomes not ready after 40 s, and is stuck terminating after another 300 s."""
-        self.node_lost = self._lost = True
-        self.arc.github.lose_runner(self.registered)
+    def evict(self, end: LostJobEnd = FAILS_SILENTLY) -> None:
+        """Evict the pod, as the kubelet does to free memory on its node."""
+        message = "The node was low on resource: memory."
+        self.event("Evicted", message)
+        self._disrupt("TerminationByKubelet")
+        self._kill(end, status={"reason": "Evicted", "message": message})
+
+    def exceed_memory(self, *, one_step: bool = False) -> None:
+        """Exceed the container's memory limit. If only a step is killed, the runner fails its job and exits with 0."""
+        if not one_step:
+            self._kill(FAILS_SILENTLY, reason="OOMKilled")
+        elif (job := self.registered.job) is not None:
+            self.registered.on_end = partial(self._end, "OOMKilled")
+            self.arc.github.end_job(job, "failure")
+
+    def lose_node(self, *, kubelet_only: bool = False) -> None:
+        """Lose the node: the pod becomes not ready after 40 s, and is stuck terminating after another 300 s.
+
+        ARC counts the runner as running even after its job has ended. If only the kubelet stops, the job goes on.
+        """
+        self.node_lost = True
+        if kubelet_only:
+            self.registered.on_end = partial(self.arc.github.remove_runner, self.registered)
+        else:
+            self._lose_contact(FAILS_SILENTLY)
         self._later(NODE_GRACE_SECONDS, self._not_ready)
         self._later(NODE_GRACE_SECONDS + TOLERATION_SECONDS, self._in_deletion)
+
+    def delete_node(self) -> None:
+        """Delete the Node object of its lost node. Kubernetes then fails and deletes the pod, and ARC replaces it."""
+        if self._gone or self.phase == "Failed":
+            return
+        if not self._lost:
+            self._lose_contact(FAILS_SILENTLY)
+        self._disrupt("DeletionByPodGC")
+        self._pod_status(phase="Failed")
+        self._delete_pod()
+        self._give_up()
 
     def _not_ready(self) -> None:
         ready = {"type": "Ready", "status": "False", "lastTransitionTime": rfc3339(self.arc.timeline.now)}
         pod = self._pod()
         if pod is not None:
-            others = [one for one in pod["status"]["conditions"] if one["type"] != "Ready"]
+            others = [one for one in pod["status"].get("conditions", ()) if one["type"] != "Ready"]
             self._pod_status(conditions=[*others, ready])
 
     def _in_deletion(self) -> None:
         self._disrupt("DeletionByTaintManager")
-        self._mark_deleted("pods")
+        self._mark_deleted("pods", GRACE_SECONDS)
 
-    def _mark_deleted(self, plural: str) -> None:
-        at = rfc3339(self.arc.timeline.now)
-        self.arc.cluster.patch(plural, self.scale_set.namespace, self.name, metadata={"deletionTimestamp": at})
+    def _mark_deleted(self, plural: str, grace: float = 0.0) -> None:
+        """Set the ``deletionTimestamp`` unless it is set. That of a pod is the end of its grace period."""
+        cluster, timeline, namespace = self.arc.cluster, self.arc.timeline, self.scale_set.namespace
+        found = cluster.get(plural, namespace, self.name)
+        if found is not None and "deletionTimestamp" not in found["metadata"]:
+            at = rfc3339(timeline.now + timeline.paced(grace))
+            cluster.patch(plural, namespace, self.name, metadata={"deletionTimestamp": at})
 
     def _disrupt(self, reason: str) -> None:
         """Set the pod's ``DisruptionTarget`` condition."""
-        if (job := self.registered.job) is not None:
-            job.interrupted = True
         if (pod := self._pod()) is not None:
             self.arc.cluster.put("pods", kube_objects.disrupted(pod, reason, self.arc.timeline.now))
 
-    def _pod(self) -> kube_objects.Json | None:
+    def _delete_pod(self) -> None:
+        self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
+
+    def _pod(self) -> Json | None:
         return self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
 
     def _schedule(self) -> None:
         """Bind the pod to its node."""
         pod = self._pod()
         if pod is not None:
-            self._scheduled_at = self._scheduled_at or self.arc.timeline.now
-            self.arc.cluster.put("pods", kube_objects.scheduled(pod, self._node, self._scheduled_at))
-            where = f"{self.scale_set.namespace}/{self.name} to {self._node}"
-            self.event("Scheduled", f"Successfully assigned {where}", source=_SCHEDULER)
+            self._scheduled_at = self.arc.timeline.now
+            self.arc.cluster.put("pods", kube_objects.accepted(pod, self._node, self._scheduled_at))
+            self._status(phase="Pending")
+
+    def _report_node(self) -> None:
+        where = f"{self.scale_set.namespace}/{self.name} to {self._node}"
+        self.event("Scheduled", f"Successfully assigned {where}", source=_SCHEDULER)
 
     def _start_seconds(self) -> float:
         seconds = self.arc.timeline.random.uniform(*_START_SECONDS)
@@ -206,8 +297,7 @@ class EphemeralRunner:
         self.arc.timeline.after(seconds, lambda: None if self._gone else action())
 
     def _begin(self, job: Job) -> None:
-        known = self.arc.objects.job_status(str(job.id), job.id, job.repository.full_name, job.run_id)
-        self._status(phase="Running", **known)
+        self._had_job = True
         if reason := self.arc.job_pods_stuck:
             manifest = self.arc.objects.job_pod(self._resource)
             pod = self.job_pod = PendingJobPod(self.arc.cluster, manifest, reason, job, lambda: self._run(job))
@@ -220,7 +310,7 @@ class EphemeralRunner:
         seconds, conclusion = self.arc.github.course(job)
         seconds *= self.arc.job_slowdown
         if evicts_after is not None and self._drawn(self.arc.evicts_share) and evicts_after < seconds:
-            self._while_alive(evicts_after, self._out_of_memory if self.arc.evicts_by_limit else self._evicted)
+            self._while_alive(evicts_after, partial(self.arc.evict, self))
         elif fails_after is not None and self._drawn(self.arc.jobs_fail_share):
             self._while_alive(fails_after, lambda: self.arc.github.end_job(job, "failure"))
         else:
@@ -234,34 +324,59 @@ class EphemeralRunner:
         """Return True at random, with probability ``share``."""
         return share >= 1.0 or self.arc.timeline.random.random() < share
 
-    def _evicted(self) -> None:
-        """Evict the pod, as the kubelet does to free memory on its node."""
-        message = "The node was low on resource: memory."
-        self.event("Evicted", message)
-        self._disrupt("TerminationByKubelet")
-        self._killed("Error", reason="Evicted", message=message)
+    def _lose_contact(self, end: LostJobEnd) -> None:
+        """Stop the runner's process, and let GitHub end its job."""
+        self._lost, job = True, self.registered.job
+        if job is not None:
+            job.interrupted = True
+        self.arc.github.lose_runner(self.registered, end.conclusion)
+        if job is not None and not end.silent:
+            self.arc.github.end_job(job, end.conclusion)
 
-    def _out_of_memory(self) -> None:
-        self._killed("OOMKilled")
+    def _kill(
+        self, end: LostJobEnd, *, reason: str = "Error", status: Json | None = None, deletes_pod: bool = False
+    ) -> None:
+        """End the runner's container during its job; ``reason`` is the container's, and ``status`` the pod's."""
+        self._lose_contact(end)
 
-    def _killed(self, container_reason: str, **status: str) -> None:
-        """Kill the pod before the runner can report, so that GitHub notices the loss only after a timeout.
+        def exited() -> None:
+            self._exit(_SIGKILL if end.silent else _SIGTERM, reason, phase="Failed", **(status or {}))
+            if deletes_pod:
+                self._delete_pod()
+            self._give_up()
 
-        ARC deletes the runner and creates another one. A finalizer keeps it and its pod until GitHub has ended the job.
-        """
-        self.phase, self._lost = "Failed", True
-        self._pod_status(phase="Failed", containerStatuses=[self._exited(137, container_reason)], **status)
-        self.arc.github.lose_runner(self.registered)
+        if end.silent:
+            exited()
+        else:
+            self.phase = "Succeeded"  # so that it is not interrupted again
+            self._later(_EXIT_SECONDS, exited)
+
+    def _give_up(self) -> None:
+        """Delete a runner whose pod has failed, and replace it. A finalizer keeps it until GitHub has ended its job."""
+        self.phase = "Failed"
         self._mark_deleted("ephemeralrunners")
         self.scale_set.runners.pop(self.name, None)
-        self._later(LOST_JOB_SECONDS, self.delete)
+        if self.registered.job is None:
+            self.remove()
+        else:
+            self.registered.on_end = partial(self._later, _EXIT_SECONDS, self.remove)
         self.scale_set.reconcile()
         self.scale_set.count()
         self._free_node()
 
-    def _exited(self, code: int, reason: str) -> kube_objects.Json:
-        state = kube_objects.terminated(code, reason, self._created_at, self.arc.timeline.now)
-        return kube_objects.container_status(RUNNER, self.scale_set.runner_image, {"terminated": state})
+    def _exit(self, code: int, container_reason: str, **status: object) -> None:
+        """Show in the pod's status that the runner's container has ended."""
+        if (pod := self._pod()) is None:
+            return
+        now = self.arc.timeline.now
+        state = kube_objects.terminated(code, container_reason, self._started_at, now)
+        self._pod_status(
+            conditions=kube_objects.ended_conditions(pod, "PodFailed" if code else "PodCompleted", now),
+            containerStatuses=[
+                kube_objects.container_status(RUNNER, self.scale_set.runner_image, {"terminated": state})
+            ],
+            **status,
+        )
 
     def _create_pod(self) -> None:
         """Create the pod, unless the cluster refuses it."""
@@ -275,21 +390,18 @@ class EphemeralRunner:
                 self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
         self.phase = "Pending"
-        pod, now = self.arc.objects.runner_pod(self._resource), self.arc.timeline.now
+        self._scheduled_at = None
+        self.arc.cluster.put("pods", {**self.arc.objects.runner_pod(self._resource), "status": {"phase": "Pending"}})
         if self.arc.nodes is not None:
-            self._scheduled_at = None
-            self.arc.cluster.put("pods", {**pod, "status": {"phase": "Pending", "conditions": []}})
-            self._status(phase="Pending")
             self.arc.nodes.add(self)
             return
-        self._scheduled_at = now
-        self.arc.cluster.put("pods", kube_objects.scheduled(pod, at=now))
-        self._status(phase="Pending")
         if self.arc.runners_stuck:
             self._pending(self.arc.runners_stuck)
         elif self.arc.slow_starts > 0 and self.arc.scales_up:
             self._pending("Unschedulable")
             self._later(_SCALE_UP_SECONDS, self._scale_up)
+        else:
+            self._schedule()
         self._later(self._start_seconds(), self.start)
 
     def _scale_up(self) -> None:
@@ -323,20 +435,22 @@ class EphemeralRunner:
         self.scale_set.reconcile()
         self.scale_set.count()
 
-    def _end(self) -> None:
+    def _end(self, reason: str = "Completed") -> None:
+        """Exit with 0 after a job, whatever its conclusion; ``reason`` is that of the container."""
         if self.arc.runners_left_over:
             self.left_over = True
             self.arc.github.remove_runner(self.registered)
-            self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
+            self._delete_pod()
             self.scale_set.reconcile()
             self.scale_set.count()
             return
         self.phase = "Succeeded"
-        self._status(phase="Succeeded", ready=False)
-        self._pod_status(phase="Succeeded", containerStatuses=[self._exited(0, "Completed")])
-        self.scale_set.count()
         self.arc.github.remove_runner(self.registered)
-        self._later(_GONE_SECONDS, self.delete)
+        self._exit(0, reason)  # the pod's phase is still Running
+        if self.arc.behaviour.marks_finished:
+            self._status(phase="Succeeded", ready=False)
+        self.scale_set.count()
+        self._later(_EXIT_SECONDS, self.delete)
 
     def _fail(self, reason: str, message: str) -> None:
         self.phase = "Failed"
@@ -356,15 +470,28 @@ class EphemeralRunner:
         self.remove()
 
     def delete(self) -> None:
-        """Delete the EphemeralRunner and its pod."""
+        """Delete the EphemeralRunner, and soon afterwards its pod."""
         self._gone = True
         self.scale_set.runners.pop(self.name, None)
         if self.job_pod is not None:
             self.job_pod.delete()
-        self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
+        self._mark_deleted("ephemeralrunners")
+        self._mark_deleted("pods", GRACE_SECONDS)
         self.arc.cluster.delete("ephemeralrunners", self.scale_set.namespace, self.name)
+        if self.phase in {"Running", "Succeeded"} and not self.node_lost:
+            self.arc.timeline.after(_POD_GONE_SECONDS, self._end_pod)
+        else:
+            self._delete_pod()
         self.scale_set.count()
         self._free_node()
+
+    def _end_pod(self) -> None:
+        """Give a deleted runner's pod its last phase, and delete it. A runner without a job ends only now."""
+        if self.phase == "Running":
+            self._exit(_SIGTERM, "Error", phase="Failed")
+        else:
+            self._pod_status(phase="Succeeded")
+        self._delete_pod()
 
     def _free_node(self) -> None:
         if self.arc.nodes is not None:
@@ -375,13 +502,16 @@ class EphemeralRunner:
     def _create(self) -> None:
         cluster, objects = self.arc.cluster, self.arc.objects
         runner = objects.ephemeral_runner(self.scale_set.runners_resource, self.name)
-        runner["status"] = {"ready": False, "runnerId": self.registered.id, "runnerName": self.name}
+        runner["metadata"]["managedFields"] = [kube_objects.field_manager("manager", self._created_at)]
         self._resource = cluster.put("ephemeralrunners", runner)
+        self._status(runnerId=self.registered.id, runnerName=self.name)
 
     def _pending(self, reason: str) -> None:
         if reason == "Unschedulable":
             self._unschedulable("0/3 nodes are available: 3 Insufficient cpu.")
         else:
+            if self._scheduled_at is None:
+                self._schedule()
             waiting = kube_objects.container_status(
                 RUNNER, self.scale_set.runner_image, {"waiting": {"reason": reason}}
             )

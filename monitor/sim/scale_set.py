@@ -270,7 +270,17 @@ class RunnerScaleSet:
     # Runners.
 
     def scale(self, desired: int) -> None:
-        """Set the desired number of runners, as the listener does, and reconcile."""
+        """Set the desired number of runners, create missing ones, and remove surplus idle ones, newest first."""
+        self.request(desired)
+        if not self._reconciles:
+            return
+        counted = self._counted()
+        spare = [runner for runner in reversed(counted) if runner.removable]
+        for runner in spare[: max(0, len(counted) - self.desired)]:
+            runner.remove()
+
+    def request(self, desired: int) -> None:
+        """Set the desired number of runners and create missing ones, as the listener does for a message."""
         if self.frozen:
             desired = self.min_runners
         if desired != self.desired:
@@ -280,18 +290,21 @@ class RunnerScaleSet:
         self.count()
 
     def reconcile(self) -> None:
-        """Create missing runners, and remove surplus idle ones, newest first."""
-        number = self.scale_set_id
-        if number is None or number not in self.arc.github.scale_sets or self.arc.idle or self.rolling_out:
+        """Create missing runners."""
+        if self.scale_set_id is None or not self._reconciles:
             return
-        live = [runner for runner in self.runners.values() if runner.phase in {"Pending", "Running", "Failed"}]
-        for _ in range(self.desired - len(live)):
+        for _ in range(self.desired - len(self._counted())):
             name = f"{self.runner_set}-runner-{self.arc.timeline.suffix()}"
-            registered = self.arc.github.register_runner(number, name, cluster=self.arc.cluster.name)
+            registered = self.arc.github.register_runner(self.scale_set_id, name, cluster=self.arc.cluster.name)
             self.runners[name] = EphemeralRunner(self, name, registered)
-        spare = [runner for runner in reversed(live) if not runner.busy and runner.phase != "Failed"]
-        for runner in spare[: max(0, len(live) - self.desired)]:
-            runner.remove()
+
+    @property
+    def _reconciles(self) -> bool:
+        return self.scale_set_id in self.arc.github.scale_sets and not (self.arc.idle or self.rolling_out)
+
+    def _counted(self) -> list[EphemeralRunner]:
+        """Return the runners that count towards the desired number, oldest first."""
+        return [runner for runner in self.runners.values() if runner.phase in {"Pending", "Running", "Failed"}]
 
     def count(self) -> None:
         """Update the EphemeralRunnerSet's replicas and runner counts."""

@@ -3,6 +3,7 @@
 from monitor.sim.faults.group import FaultGroup, Lasting
 from monitor.sim.job_pod import REASONS
 from monitor.sim.nodes import NodePool
+from monitor.sim.runner import GRACE_SECONDS, EphemeralRunner, LostJobEnd
 
 
 class CapacityFaults(FaultGroup):
@@ -44,20 +45,47 @@ class CapacityFaults(FaultGroup):
             arc.runners_stuck, arc.cordoned = "", False
             arc.start_runners()
 
-    def runner_pods_deleted(self, *, cluster: str) -> Lasting:
-        """Delete the pods of busy runners, as a drain does; their EphemeralRunners stay until GitHub fails the jobs."""
-        for arc in self._arcs(cluster):
-            for runner in arc.runners():
-                if runner.busy and runner.has_pod:
-                    runner.lose_pod()
+    def runner_pods_deleted(
+        self,
+        *,
+        cluster: str,
+        runners: int | None = None,
+        conclusion: str = "failure",
+        silent: bool = True,
+        grace: float = GRACE_SECONDS,
+    ) -> Lasting:
+        """Evict busy runners as a drain does. A ``silent`` one works on for ``grace`` seconds, and is then killed."""
+        end = LostJobEnd(conclusion, silent)
+        for runner in self._busy(cluster, runners):
+            runner.drain(end, grace)
         yield  # it is a one-time event
 
-    def nodes_reclaimed(self, *, cluster: str, runners: int = 2) -> Lasting:
+    def nodes_reclaimed(
+        self, *, cluster: str, runners: int = 2, conclusion: str = "failure", silent: bool = True
+    ) -> Lasting:
         """Shut down a spot node that runs this many of the cluster's oldest jobs."""
-        for arc in self._arcs(cluster):
-            for runner in [runner for runner in arc.runners() if runner.busy and runner.has_pod][:runners]:
-                runner.shut_down()
+        end = LostJobEnd(conclusion, silent)
+        for runner in self._busy(cluster, runners):
+            runner.shut_down(end)
         yield  # it is a one-time event
+
+    def worker_lost(self, *, cluster: str, runners: int = 1, kubelet_only: bool = False) -> Lasting:
+        """Lose a node that runs this many of the oldest jobs, or only its kubelet. Clearing it deletes the Node."""
+        lost = self._busy(cluster, runners)
+        for runner in lost:
+            runner.lose_node(kubelet_only=kubelet_only)
+        yield
+        for runner in lost:
+            runner.delete_node()
+
+    def _busy(self, cluster: str, most: int | None) -> list[EphemeralRunner]:
+        """Return the oldest runners of each cluster that run a job on a working node; all if ``most`` is None."""
+        found: list[EphemeralRunner] = []
+        for arc in self._arcs(cluster):
+            found += [runner for runner in arc.runners() if runner.busy and runner.has_pod and not runner.node_lost][
+                :most
+            ]
+        return found
 
     def job_pods_pending(self, *, cluster: str, reason: str = "Unschedulable") -> Lasting:
         """Use kubernetes container mode with job pods that don't start; ``ContainerCreating`` is a failed mount."""

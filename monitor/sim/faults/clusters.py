@@ -1,8 +1,12 @@
 """Faults of clusters, their listeners and their scale sets."""
 
+from collections.abc import Callable
+from functools import partial
+
 from monitor.sim.faults.group import ALL, FaultGroup, Lasting
 from monitor.sim.listener import Listener
 from monitor.sim.organization import Session
+from monitor.sim.runner import EphemeralRunner, LostJobEnd
 
 _INTRUDER_NAMESPACE = "arc-runners-copy"
 
@@ -109,21 +113,34 @@ class ClusterFaults(FaultGroup):
         for arc in self._arcs(cluster):
             arc.jobs_fail_after = None
 
-    def runners_evicted(self, *, cluster: str, after: float = 20.0, share: float = 1.0) -> Lasting:
+    def runners_evicted(
+        self, *, cluster: str, after: float = 20.0, share: float = 1.0, conclusion: str = "failure", silent: bool = True
+    ) -> Lasting:
         """Evict runners from nodes that are short of memory or disk, some seconds into their job."""
+        return self._end_runners(
+            cluster, after, share, partial(EphemeralRunner.evict, end=LostJobEnd(conclusion, silent))
+        )
+
+    def runners_out_of_memory(
+        self, *, cluster: str, after: float = 20.0, share: float = 1.0, one_step: bool = False
+    ) -> Lasting:
+        """Make jobs exceed their runner's memory limit after some seconds; with ``one_step`` the runner survives."""
+        return self._end_runners(cluster, after, share, partial(EphemeralRunner.exceed_memory, one_step=one_step))
+
+    def _end_runners(self, cluster: str, after: float, share: float, how: Callable[[EphemeralRunner], None]) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.evicts_after, arc.evicts_share = after, share
+            arc.evicts_after, arc.evicts_share, arc.evict = after, share, how
         yield
         for arc in self._arcs(cluster):
             arc.evicts_after = None
 
-    def runners_out_of_memory(self, *, cluster: str, after: float = 20.0, share: float = 1.0) -> Lasting:
-        """Make jobs exceed the memory limit of their runner container after some seconds."""
+    def job_messages_late(self, *, cluster: str, seconds: float = 5.0) -> Lasting:
+        """Tell listeners late which job a runner has started. The runner of a shorter job never shows its job."""
         for arc in self._arcs(cluster):
-            arc.evicts_by_limit = True
-        yield from self.runners_evicted(cluster=cluster, after=after, share=share)
+            arc.message_delay = seconds
+        yield
         for arc in self._arcs(cluster):
-            arc.evicts_by_limit = False
+            arc.message_delay = 0.0
 
     def controller_down(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):

@@ -112,6 +112,9 @@ class FaultName(StrEnum):
     JOB_PODS_PENDING = "job_pods_pending"
     JOB_STREAM = "job_stream"
     LABEL_ADDED = "label_added"
+    WORKER_LOST = "worker_lost"
+    JOB_MESSAGES_LATE = "job_messages_late"
+    REQUEST_IDS_ZERO = "request_ids_zero"
 
 
 @dataclass(frozen=True, slots=True)

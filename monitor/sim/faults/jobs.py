@@ -119,6 +119,12 @@ class JobFaults(FaultGroup):
         yield
         self._world.github.offline_after = before
 
+    def request_ids_zero(self) -> Lasting:
+        """Send listeners the request id 0 for every job. Up to ARC 0.12, a busy runner then shows no id of its job."""
+        self._world.github.zero_request_ids = True
+        yield
+        self._world.github.zero_request_ids = False
+
     def stranded_jobs_ended(self) -> Lasting:
         """Cancel a job that no runner took after three offers ("not acquired by Runner of type scale-set")."""
         self._world.github.ends_stranded = True

@@ -58,8 +58,9 @@ async def test_arc_removes_only_idle_runners_and_the_listener_requests_new_ones(
     patch = f"{KUBECTL} patch ephemeralrunnerset {scale_set.runner_set} --type merge -p"
     await Shell(rig, SLOWEST_CLEAN_UP).run(f"""{patch} '{{"spec":{{"replicas":0,"patchID":0}}}}'""")
     assert busy < before
-    assert set(pods(rig)) == busy
+    assert set(scale_set.runners) == busy
     rig.clock.advance(60.0)
+    assert not (before - busy) & set(pods(rig))
     assert len(set(pods(rig))) >= len(busy) + 2
 
 

@@ -177,9 +177,9 @@ async def test_variables_come_ten_to_a_page() -> None:
     assert 'rel="next"' in answer.headers["link"]
 
 
-async def test_a_deleted_scale_set_of_an_organization_strands_its_jobs() -> None:
+async def test_a_deleted_scale_set_of_an_organization_queues_its_jobs_again() -> None:
     world, beta, _ = company()
     mine = served(world, beta, 1, "dev")
     goes_to(world, "beta/app", "dev")
     world.github.delete_scale_set(mine.id)
-    assert [one.state for one in world.github.jobs.live()] == [JobState.STRANDED]
+    assert [one.state for one in world.github.jobs.live()] == [JobState.QUEUED]

@@ -6,6 +6,7 @@ from support.sim.client import run, started
 from monitor.sim.nodes import NodesPart
 
 POOL = "arc-linux"
+KINDS = "ephemeralrunners", "pods"
 
 
 def cluster(**nodes):
@@ -109,10 +110,12 @@ def test_records_of_runners_outlive_their_pods(fault, pods_left):
     run(world, clock, 30)
     world.faults.start(fault, cluster="eu")
     run(world, clock, 300)
-    assert [runner["status"]["phase"] for runner in listed(world, "ephemeralrunners")] == ["Running"] * 2
-    assert [condition(pod, "Ready")["status"] for pod in listed(world, "pods")] == ["False"] * pods_left
+    lost = {job.runner_name for job in world.jobs.live()}
+    runners, pods = ([one for one in listed(world, kind) if one["metadata"]["name"] in lost] for kind in KINDS)
+    assert [runner["status"]["phase"] for runner in runners] == ["Running"] * 2
+    assert [condition(pod, "Ready")["status"] for pod in pods] == ["False"] * pods_left
     assert world.jobs.counts("eu").running == 2
-    run(world, clock, 310)
+    run(world, clock, 340)
     assert world.jobs.counts("eu").conclusions == {"failure": 2}
 
 

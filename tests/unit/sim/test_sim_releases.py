@@ -65,7 +65,7 @@ def test_runners_above_a_quota_get_no_pod_until_there_is_room(release: str) -> N
     world.faults.start("runner_quota", cluster="eu", runners=2)
     delete(world, next(iter(world.arcs["eu"].scale_set("arc-linux").runners)))
     run(world, clock, 60)
-    (left,) = [one for one in runners(world) if not one["ready"]]
+    (left,) = [one for one in runners(world) if not one.get("ready")]
     assert left.get("phase") == ("Failed" if release == "0.12.1" else None)
     assert len(list(world.clusters["eu"].list("pods", "arc-runners"))) == 2
     world.faults.clear("runner_quota")
