@@ -12,6 +12,7 @@
 # Names and labels match the alerts that arc-monitor pushes directly, so Alertmanager deduplicates them.
 #
 # Every rule keeps the optional label `installation`, which separates several installations in one Prometheus.
+# The label `job` doesn't: replicas on two hosts or in two clusters are often scraped as two jobs.
 groups:
   # Series shared by several alerts and panels. They use the leader's values. Without a leader they use all replicas
   # that have reliable data, or all replicas if none has.
@@ -21,10 +22,11 @@ groups:
         expr: >-
           2 * max by (installation, job, instance) (arc_monitor_leader)
           + on (installation, job, instance) (max by (installation, job, instance) (arc_monitor_observer_health) < bool 3)
+      # A leader (rank 2 or 3) is never outranked, because the other leader may be that of an unnamed installation.
       - record: instance:arc_monitor_leader:outranked
         expr: >-
-          instance:arc_monitor_leader:rank
-          < on (installation, job) group_left max by (installation, job) (instance:arc_monitor_leader:rank)
+          (instance:arc_monitor_leader:rank < 2)
+          < on (installation) group_left max by (installation) (instance:arc_monitor_leader:rank)
       - record: subject:arc_monitor_finding:max
         expr: >-
           max by (installation, code, kind, subject, pool, cluster, severity, reaction)
@@ -60,13 +62,13 @@ groups:
           runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
           dashboard: /d/arc-monitor-daemon
       # One of several installations counts as down for a day after its metrics disappear. They must have run side by
-      # side for some minutes, so that renaming the only job doesn't page.
+      # side for some minutes, so that renaming the only one doesn't page.
       - alert: ArcMonitorDown
         expr: >-
-          time() - max by (installation, job) (arc_monitor_cycle_timestamp_seconds) > 120
-          or (max by (installation, job) (max_over_time(arc_monitor_build_info[1d]))
-          unless on (installation, job) arc_monitor_build_info
-          and on () count_over_time((count(count by (installation, job) (arc_monitor_build_info)) > 1)[1d:1m]) > 6)
+          time() - max by (installation) (arc_monitor_cycle_timestamp_seconds) > 120
+          or (max by (installation) (max_over_time(arc_monitor_build_info[1d]))
+          unless on (installation) arc_monitor_build_info
+          and on () count_over_time((count(count by (installation) (arc_monitor_build_info)) > 1)[1d:1m]) > 6)
           or on () absent(arc_monitor_build_info)
         for: 2m
         labels:
@@ -78,7 +80,7 @@ groups:
           runbook_url: http://localhost:9630/docs/runbooks/down.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNoLeader
-        expr: max by (installation, job) (arc_monitor_leader) == 0
+        expr: max by (installation) (arc_monitor_leader) == 0
         for: 3m
         labels:
           severity: page

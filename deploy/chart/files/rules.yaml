@@ -5,7 +5,7 @@ groups:
   - record: instance:arc_monitor_leader:rank
     expr: 2 * max by (installation, job, instance) (arc_monitor_leader) + on (installation, job, instance) (max by (installation, job, instance) (arc_monitor_observer_health) < bool 3)
   - record: instance:arc_monitor_leader:outranked
-    expr: instance:arc_monitor_leader:rank < on (installation, job) group_left max by (installation, job) (instance:arc_monitor_leader:rank)
+    expr: (instance:arc_monitor_leader:rank < 2) < on (installation) group_left max by (installation) (instance:arc_monitor_leader:rank)
   - record: subject:arc_monitor_finding:max
     expr: max by (installation, code, kind, subject, pool, cluster, severity, reaction) (arc_monitor_finding{rank="chosen", reaction!="none"} unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
   - record: pool_code:arc_monitor_block:max
@@ -28,7 +28,7 @@ groups:
       runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
       dashboard: /d/arc-monitor-daemon
   - alert: ArcMonitorDown
-    expr: time() - max by (installation, job) (arc_monitor_cycle_timestamp_seconds) > 120 or (max by (installation, job) (max_over_time(arc_monitor_build_info[1d])) unless on (installation, job) arc_monitor_build_info and on () count_over_time((count(count by (installation, job) (arc_monitor_build_info)) > 1)[1d:1m]) > 6) or on () absent(arc_monitor_build_info)
+    expr: time() - max by (installation) (arc_monitor_cycle_timestamp_seconds) > 120 or (max by (installation) (max_over_time(arc_monitor_build_info[1d])) unless on (installation) arc_monitor_build_info and on () count_over_time((count(count by (installation) (arc_monitor_build_info)) > 1)[1d:1m]) > 6) or on () absent(arc_monitor_build_info)
     for: 2m
     labels:
       severity: page
@@ -38,7 +38,7 @@ groups:
       runbook_url: http://localhost:9630/docs/runbooks/down.md
       dashboard: /d/arc-monitor-daemon
   - alert: ArcMonitorNoLeader
-    expr: max by (installation, job) (arc_monitor_leader) == 0
+    expr: max by (installation) (arc_monitor_leader) == 0
     for: 3m
     labels:
       severity: page

@@ -11,15 +11,34 @@ from monitor.records.alert_names import shipped
 
 A, B = 'installation="a",job="arc-monitor",instance="1"', 'installation="b",job="arc-monitor",instance="2"'
 JOB_A, JOB_B = 'job="a",instance="1"', 'job="b",instance="2"'
+"""Two replicas of one installation, which Prometheus scrapes as two jobs."""
 BLIND = 'rank="chosen",reaction="hold",code="ObserverBlind",kind="observer",subject="arc-monitor",severity="page"'
 GONE, UP = "1x10 stale", "1x30"
+BLIND_IN_JOB_A = {
+    f"finding{{{JOB_A},{BLIND}}}": UP,
+    f"observer_health{{{JOB_A}}}": "3x30",
+    f"observer_health{{{JOB_B}}}": "0x30",
+    f"leader{{{JOB_B}}}": UP,
+}
 
 CASES = [
     ("NoLeader", {f"leader{{{A}}}": "0x30", f"leader{{{B}}}": UP}, 'installation="a"'),
-    ("NoLeader", {f"leader{{{JOB_A}}}": "0x30", f"leader{{{JOB_B}}}": UP}, 'job="a"'),
+    ("NoLeader", {f"leader{{{JOB_A}}}": "0x30", f"leader{{{JOB_B}}}": UP}, None),
     ("Down", {f"build_info{{{A}}}": GONE, f"build_info{{{B}}}": UP}, 'installation="a"'),
-    ("Down", {f"build_info{{{JOB_A}}}": GONE, f"build_info{{{JOB_B}}}": UP}, 'job="a"'),
-    ("Down", {f"build_info{{{JOB_A}}}": GONE, f"build_info{{{JOB_B}}}": "_x9 1x20"}, None),  # a renamed job
+    ("Down", {f"build_info{{{JOB_A}}}": GONE, f"build_info{{{JOB_B}}}": UP}, None),
+    ("Down", {f"build_info{{{A}}}": GONE, f"build_info{{{B}}}": "_x9 1x20"}, None),  # a renamed installation
+    (
+        "Down",
+        {
+            f"build_info{{{JOB_B}}}": UP,
+            f"cycle_timestamp_seconds{{{JOB_A}}}": "0x30",
+            f"cycle_timestamp_seconds{{{JOB_B}}}": "0+60x30",
+        },
+        None,
+    ),
+    ("ObserverBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": "0x30"}, None),
+    ("FollowerBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": "0x30"}, 'severity="ticket"'),
+    ("ObserverBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": UP}, 'severity="page"'),
     (
         "Down",
         {
@@ -74,6 +93,11 @@ def test_every_aggregation_and_join_keeps_the_installation():
     for rule in RULES_OF_FILE:
         if rule.get("alert") != "ArcMonitorDown":  # it also compares the installations
             assert not re.findall(r"\b(?:by|on) \((?!installation)|\b(?:max|min|sum|count)\(", rule["expr"]), rule
+
+
+def test_no_rule_separates_replicas_by_their_job():
+    for rule in RULES_OF_FILE:
+        assert not re.findall(r"\bjob\b(?!, instance)", rule["expr"]), rule
 
 
 def test_example_inhibits_only_within_an_installation():
