@@ -125,7 +125,8 @@ sed -i 's|dashboard: /d/|dashboard: https://grafana.example/d/|' alerts/arc-moni
 
 The daemon serves the runbooks at `/docs/runbooks/`. Links lead to `http://localhost:9630`, which works on its host and
 with `kubectl port-forward`. Set `alertmanager.page_url` to use its public URL in pushed alerts and in the chart's rules
-and dashboards. If you load the files yourself, replace the address:
+and dashboards. Unless `web.actions` is on, the chart sets it to its Ingress host.
+If you load the files yourself, replace the address:
 
 ```sh
 sed -i 's|http://localhost:9630|https://arc-monitor.example|' alerts/arc-monitor.*.yaml

@@ -125,6 +125,22 @@ local
 {{- toYaml $config -}}
 {{- end -}}
 
+{{- /* URL of the first Ingress host that serves the whole status page. Empty if there is none. */ -}}
+{{- define "arc-monitor.ingressUrl" -}}
+{{- $url := "" -}}
+{{- range $entry := ternary .Values.ingress.hosts (list) .Values.ingress.enabled -}}
+{{- $host := default "" $entry.host -}}
+{{- if and (not $url) $host (not (contains "*" $host)) (eq (default "http" $entry.port) "http") (eq (default "/" $entry.path) "/") -}}
+{{- $scheme := "http" -}}
+{{- range $.Values.ingress.tls -}}
+{{- if or (not .hosts) (has $host .hosts) (has (regexReplaceAll "^[^.]+" $host "*") .hosts) -}}{{- $scheme = "https" -}}{{- end -}}
+{{- end -}}
+{{- $url = printf "%s://%s" $scheme $host -}}
+{{- end -}}
+{{- end -}}
+{{- $url -}}
+{{- end -}}
+
 {{- /* The configuration from the values. The store defaults to the release namespace. */ -}}
 {{- define "arc-monitor.config" -}}
 {{- $config := deepCopy (default dict .Values.config) -}}
@@ -135,6 +151,12 @@ local
 {{- end -}}
 {{- if and .Values.persistence.enabled (not $config.recording) -}}
 {{- $_ := set $config "recording" (dict "path" "/var/lib/arc-monitor/recording.db") -}}
+{{- end -}}
+{{- $alertmanager := default dict $config.alertmanager -}}
+{{- $ingressUrl := include "arc-monitor.ingressUrl" . -}}
+{{- /* With web.actions, page_url also puts links that approve switches into notifications. That is the operator's choice. */ -}}
+{{- if and $ingressUrl (not $alertmanager.page_url) (not (default dict $config.web).actions) -}}
+{{- $_ := set $config "alertmanager" (set $alertmanager "page_url" $ingressUrl) -}}
 {{- end -}}
 {{- toYaml $config -}}
 {{- end -}}
@@ -205,7 +227,7 @@ local
 {{- $root := first . -}}
 {{- $alertmanager := include "arc-monitor.section" (list $root "alertmanager") | fromYaml -}}
 {{- $local := "http://localhost:9630" -}}
-{{- $root.Files.Get (last .) | replace $local (default $local $alertmanager.page_url | trimSuffix "/") -}}
+{{- $root.Files.Get (last .) | replace $local (coalesce $alertmanager.page_url (include "arc-monitor.ingressUrl" $root) $local | trimSuffix "/") -}}
 {{- end -}}
 
 {{- define "arc-monitor.scheme" -}}

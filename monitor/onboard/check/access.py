@@ -16,6 +16,7 @@ from monitor.model.urls import gh
 from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
 from monitor.onboard.check.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
+from monitor.records.alert_names import LOCAL_PAGE
 
 SKEW = 30.0
 """Difference between two clocks, in seconds, above which their times can't be compared."""
@@ -404,6 +405,7 @@ def surroundings_rows(facts: Facts) -> Iterator[Row]:
         )
     if not around.alertmanagers:
         yield _AREA.passed("Alertmanager", "not configured; alerts come from Prometheus rules only")
+    yield from _links(settings)
     yield _AREA.of("store", around.store, _for_store(settings.store))
     if around.states_beside and settings.store.kubernetes:
         here = settings.store.kubernetes
@@ -419,6 +421,15 @@ def surroundings_rows(facts: Facts) -> Iterator[Row]:
         "set web.listen to a free address, and web.token_file and web.tls to readable files",
     )
     yield _management(facts)
+
+
+def _links(settings: Settings) -> Iterator[Row]:
+    """Warn if notifications are sent with links that work only on the daemon's own host."""
+    notify = settings.notify
+    notifies = settings.alertmanager.urls or notify.slack or notify.pagerduty or notify.webhook
+    if notifies and not settings.alertmanager.page_url:
+        text = f"notifications link to runbooks at {LOCAL_PAGE}, which their readers probably can't open"
+        yield _AREA.warned("links", text, "set alertmanager.page_url to the status page's external URL")
 
 
 def _for_store(store: StoreSettings) -> str:

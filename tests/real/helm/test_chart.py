@@ -227,6 +227,30 @@ def test_runbook_links_lead_to_the_page_of_the_configuration() -> None:
     assert set(re.findall(r"(https?://[^/]+)/docs/runbooks/", found)) == {"https://monitor.example"}
 
 
+@pytest.mark.parametrize(
+    ("ingress", "changes", "page_url"),
+    [
+        ({"hosts": [{"host": "a.example"}]}, {}, "http://a.example"),
+        (
+            {
+                "hosts": [{"host": "b.example", "port": "webhook"}, {"host": "a.example"}],
+                "tls": [{"hosts": ["*.example"]}],
+            },
+            {},
+            "https://a.example",
+        ),
+        ({"hosts": [{"host": "a.example", "path": "/metrics"}, {"host": "*.example"}]}, {}, None),
+        ({"hosts": [{"host": "a.example"}], "enabled": False}, {}, None),
+        ({"hosts": [{"host": "a.example"}]}, {"config__alertmanager__page_url": '"https://own"'}, "https://own"),
+        ({"hosts": [{"host": "a.example"}]}, {"config__web__actions": "true"}, None),
+    ],
+)
+def test_page_url_defaults_to_the_ingress_host(ingress, changes, page_url):
+    found = rendered(REPLICAS, ingress=json.dumps({"enabled": True} | ingress), **changes)
+    assert yaml.safe_load(config_text(found)).get("alertmanager", {}).get("page_url") == page_url
+    assert not page_url or f"{page_url}/docs/runbooks/" in str(of_kind(found, "PrometheusRule"))
+
+
 def test_service_monitor_adds_the_installation_to_its_own_relabelings() -> None:
     own = {"targetLabel": "team", "replacement": "ci"}
     found = rendered(
