@@ -102,8 +102,11 @@ def _kind(schema: Json) -> str:
     """Return a field's type in words, from its JSON schema."""
     options = [one for one in schema.get("anyOf", [schema]) if one.get("type") != "null" and one.get("enum") != [None]]
     patterns = [one["pattern"] for one in options if "pattern" in one]
+    if patterns and "ms" in patterns[0]:
+        return "duration"
     if patterns:
-        return "duration" if "ms" in patterns[0] else "size"
+        # A size is a whole number of bytes. Any other number may also be written as text, such as 99.5%.
+        return "size" if any(one.get("type") == "integer" for one in options) else "number"
     one = options[0]
     if "$ref" in one:
         return _named(one["$ref"])
