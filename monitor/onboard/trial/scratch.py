@@ -35,8 +35,9 @@ _POLL_EVERY = 2.0
 _RETRY_AFTER = 10.0
 
 
-class _Id(msgspec.Struct, frozen=True):
+class _Repository(msgspec.Struct, frozen=True):
     id: int
+    private: bool = True
 
 
 class ListRejected(Permanent):
@@ -124,11 +125,13 @@ class Scratch:
 
     async def create_groups(self) -> None:
         """Create the first group open to the canary repository, and the second one closed."""
-        self._canary = (await self.client.get(f"/repos/{self._workflow.repository}", shape=_Id)).data.id
+        canary = (await self.client.get(f"/repos/{self._workflow.repository}", shape=_Repository)).data
+        self._canary = canary.id
         for group, ids in zip(self.groups, ([self._canary], []), strict=True):
             group.requested = True
             body = {"name": group.name, "visibility": "selected", "selected_repository_ids": ids}
-            await self.client.write("POST", self._path, body)
+            # Without this, the jobs of a public repository stay queued, and GitHub shows no error.
+            await self.client.write("POST", self._path, body | {"allows_public_repositories": not canary.private})
             if await self.until(partial(self._find, group), READ_BACK_WITHIN) is None:
                 raise Transient("a new runner group did not appear on GitHub")
 

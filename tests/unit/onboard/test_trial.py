@@ -104,6 +104,12 @@ def test_every_assumption_is_confirmed_and_nothing_is_left(here, tmp_path, monke
     assert {job.conclusion for job in github.world.jobs.all() if job.repository.name != "canary"} <= {"", "success"}
 
 
+def test_public_canary_confirms_every_assumption(here, github):
+    canary = github.github.repository("canary")
+    github.github.repositories[canary.id] = replace(canary, private=False)
+    assert set(results(here("trial", "--yes", "-o", "json")).values()) == {"confirmed"}
+
+
 def deviate(deviation):
     return lambda github: github.github.deviations.add(deviation)
 
