@@ -52,6 +52,10 @@ class Unauthorised(MonitorError):  # noqa: N818
     """Our token, certificate or permission is insufficient (401, 403, and 404 where GitHub hides data)."""
 
 
+class NotFound(Unauthorised):
+    """GitHub answered 404: the object does not exist, or the credentials may not know that it does."""
+
+
 class Conflict(MonitorError):  # noqa: N818
     """The data has changed since it was read (failed compare-and-swap, 409)."""
 

@@ -18,7 +18,7 @@ from monitor.model.signal import Answer
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.text import listed, plain, quoted
 from monitor.model.urls import Scope
-from monitor.observe.github.auth import GhToken, needed
+from monitor.observe.github.auth import WORKFLOW_FILES, GhToken, needed
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
 from monitor.observe.github.workflow_files import read_requests
@@ -80,7 +80,7 @@ async def write_plan(
     progress = await _with_folder(progress, folder, target, clock)
     choices = replace(choices, layout=target.layout, order=tuple(cluster.name for cluster in target.clusters))
     configured = parse(laptop_config(survey, target, choices, progress.canary_branch), CONFIG)
-    permissions = needed(configured.connections[survey.connection], switching=True)
+    permissions = needed(configured.connections[survey.connection], switching=True) | WORKFLOW_FILES
     again = wanted.command("setup", () if wanted.every else wanted.contexts)
     again += f" --github {quoted(wanted.github)}" if wanted.github else ""
     notes = list(_unread(found))

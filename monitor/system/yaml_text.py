@@ -15,7 +15,10 @@ import yaml
 from monitor.model.text import decoded
 
 MAX_BYTES: Final = 16 * 1024 * 1024
-"""Largest file; a kubeconfig of 1,000 contexts with their certificates has 6 million bytes."""
+"""Largest file; a kubeconfig of 1,000 contexts with their certificates has 6 million bytes.
+
+The limit also applies with aliases expanded: 80 kB of aliases of one long text can stand for 400 MB.
+"""
 
 MAX_DEPTH: Final = 50
 """Levels of nesting, with aliases expanded."""
@@ -105,14 +108,14 @@ def decode(content: str | bytes) -> str:
         raise YamlError(line, 1, f"file is not valid {error.encoding.upper()}; save it as UTF-8") from None
 
 
-def load(content: str | bytes) -> Any:
-    """Return a file's single document as plain values.
+def load(content: str | bytes, *, max_bytes: int = MAX_BYTES, max_values: int = MAX_VALUES) -> Any:
+    """Return a file's single document as plain values. Pass lower limits for a file that anyone can write.
 
     Raises:
         YamlError: it is invalid or exceeds a limit.
     """
     text = decode(content)
-    check_limits(text)
+    check_limits(text, max_bytes, max_values)
     try:
         return yaml.load(text, _Loader)  # noqa: S506 - a safe loader
     except yaml.YAMLError as error:
@@ -133,56 +136,65 @@ def compose(content: str | bytes) -> yaml.Node | None:
         raise _explained(error, text) from None
 
 
-def check_limits(text: str) -> None:
+def check_limits(text: str, max_bytes: int = MAX_BYTES, max_values: int = MAX_VALUES) -> None:
     """Refuse YAML that is nested too deep, or too long with aliases and merge keys expanded.
 
     Raises:
         YamlError: it is invalid or exceeds a limit.
     """
     try:
-        _Limits().check(text)
+        _Limits(max_bytes, max_values).check(text)
     except yaml.YAMLError as error:
         raise _explained(error, text) from None
 
 
 @dataclass(slots=True)
 class _Open:
-    """A list or mapping that has not ended yet: its anchor, the number of values before it, and its deepest level."""
+    """A list or mapping that has not ended yet: its anchor, the values and bytes before it, its deepest level."""
 
     anchor: str | None
-    before: int
+    values_before: int
+    bytes_before: int
     deepest: int
 
 
 @dataclass(slots=True)
 class _Limits:
-    """Counts values and levels with aliases expanded."""
+    """Counts values, the bytes of their texts, and levels, with aliases expanded."""
 
+    max_bytes: int
+    max_values: int
     values: int = 0
+    text_bytes: int = 0
     around: list[_Open] = field(default_factory=list)
-    anchors: dict[str, tuple[int, int]] = field(default_factory=dict)
-    """Number of values and levels by anchor."""
+    anchors: dict[str, tuple[int, int, int]] = field(default_factory=dict)
+    """Number of values, bytes and levels by anchor."""
 
     def check(self, text: str) -> None:
         for event in yaml.parse(text, _PLAIN):
             if isinstance(event, yaml.ScalarEvent):
+                size = len(event.value.encode(errors="replace"))
                 self.values += 1
+                self.text_bytes += size
                 if event.anchor:
-                    self.anchors[event.anchor] = (1, 0)
+                    self.anchors[event.anchor] = (1, size, 0)
             elif isinstance(event, yaml.CollectionStartEvent):
                 self.values += 1
-                self.around.append(_Open(event.anchor, self.values - 1, 0))
+                self.around.append(_Open(event.anchor, self.values - 1, self.text_bytes, 0))
                 self._reach(event, 0)
             elif isinstance(event, yaml.CollectionEndEvent):
                 self._close()
             elif isinstance(event, yaml.AliasEvent):
                 if event.anchor in {each.anchor for each in self.around}:
                     raise _at(event, f"alias '*{event.anchor}' refers to itself")
-                values, levels = self.anchors.get(event.anchor or "", (1, 0))
+                values, size, levels = self.anchors.get(event.anchor or "", (1, 0, 0))
                 self.values += values
+                self.text_bytes += size
                 self._reach(event, levels)
-            if self.values > MAX_VALUES:
-                raise _at(event, f"more than {MAX_VALUES:,} values after expanding aliases")
+            if self.values > self.max_values:
+                raise _at(event, f"more than {self.max_values:,} values after expanding aliases")
+            if self.text_bytes > self.max_bytes:
+                raise _at(event, f"more than {self.max_bytes:,} bytes after expanding aliases")
 
     def _reach(self, event: yaml.Event, levels: int) -> None:
         """Check a depth of ``levels`` below the current position."""
@@ -197,7 +209,8 @@ class _Limits:
         if self.around:
             self.around[-1].deepest = max(self.around[-1].deepest, closed.deepest)
         if closed.anchor:
-            self.anchors[closed.anchor] = (self.values - closed.before, closed.deepest - len(self.around))
+            values, size = self.values - closed.values_before, self.text_bytes - closed.bytes_before
+            self.anchors[closed.anchor] = (values, size, closed.deepest - len(self.around))
 
 
 def odd_character(value: str) -> str:

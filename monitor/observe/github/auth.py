@@ -39,6 +39,9 @@ REPOSITORY_RUNNERS = "administration"
 VARIABLES = "organization_actions_variables"
 REPOSITORY_VARIABLES = "actions_variables"
 
+WORKFLOW_FILES = {"contents": "read", "metadata": "read"}
+"""The optional permissions for reading workflow files."""
+
 _Asked = dict[str, str] | None
 
 
@@ -121,6 +124,8 @@ class Rights(StrEnum):
     WRITE = "write"
     RUNS = "runs"
     """Cancelling and re-running, which an operator may ask for although no setting enables it."""
+    FILES = "files"
+    """Reading workflow files. That permission covers all source code, so the token for polls does not have it."""
 
 
 class Credentials(Protocol):
@@ -278,6 +283,8 @@ class AppCredentials:
         self._key_files = (key.private_key_file, *key.further_key_files)
         self._asked = {Rights.READ: _choices(access, reading), Rights.WRITE: _choices(access, writing)}
         self._asked[Rights.RUNS] = ({"actions": "write", "metadata": "read"},)
+        # Without the optional permission, the token for polls still reads the files of public repositories.
+        self._asked[Rights.FILES] = (WORKFLOW_FILES, *self._asked[Rights.READ])
         self._held: dict[Rights, _Installed] = {}
         self._again_at = -math.inf
         self._locks = {rights: asyncio.Lock() for rights in Rights}

@@ -142,6 +142,10 @@ class GitHubClient:
         """Our clock minus GitHub's, in seconds; None before the first response."""
         return self._time.skew
 
+    def now(self) -> float:
+        """Return the current time by our clock."""
+        return self._clock.now()
+
     @property
     def counters(self) -> Counters:
         """Requests sent since start."""
@@ -160,6 +164,7 @@ class GitHubClient:
         *,
         fresh: bool = False,
         meter: Meter | None = None,
+        rights: Rights = Rights.READ,
     ) -> Reply[Any]: ...
 
     @overload
@@ -171,6 +176,7 @@ class GitHubClient:
         fresh: bool = False,
         shape: type[T],
         meter: Meter | None = None,
+        rights: Rights = Rights.READ,
     ) -> Reply[T]: ...
 
     async def get(
@@ -181,6 +187,7 @@ class GitHubClient:
         fresh: bool = False,
         shape: Any = Any,
         meter: Meter | None = None,
+        rights: Rights = Rights.READ,
     ) -> Reply[Any]:
         """Read one resource or one page.
 
@@ -190,6 +197,7 @@ class GitHubClient:
             fresh: skip the cache and use the control lane; a write must be based on such a read.
             shape: msgspec type to decode to; other fields are dropped.
             meter: counts the request, and marks whether it is essential.
+            rights: which of an App's tokens to use.
 
         Raises:
             Unauthorised: 401 (after one retry with a new token), 403, 404.
@@ -200,7 +208,7 @@ class GitHubClient:
         lane = Lane.CONTROL if fresh else Lane.MONITOR
         async with self._slots[lane]:
             self._admit(lane, essential=meter is not None and meter.essential)
-            reply = await self._get(path, params, lane, shape)
+            reply = await self._get(path, params, lane, shape, rights)
         if meter is not None:
             meter.counted += not reply.from_cache
         return reply
@@ -371,15 +379,17 @@ class GitHubClient:
         await self._service.close()
         await self.http.close()
 
-    async def _get(self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any) -> Reply[Any]:
+    async def _get(
+        self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any, rights: Rights
+    ) -> Reply[Any]:
         what = f"GET {path.partition('?')[0]}"
         key = (path, tuple(sorted((name, str(value)) for name, value in (params or {}).items())), shape)
-        token = await self._token(lane)
+        token = await self._token(lane, rights)
         cached = self._etags.find(key, token) if lane is Lane.MONITOR else None
         at = self._clock.now()
         response = await self._exchange("GET", path, params, token, _condition(cached))
         if response.status == 401:
-            renewed = await self._credentials.renew(Rights.READ, token)
+            renewed = await self._credentials.renew(rights, token)
             if renewed != token:
                 token, at = renewed, self._clock.now()
                 cached = self._etags.find(key, token) if lane is Lane.MONITOR else None
@@ -396,9 +406,9 @@ class GitHubClient:
             self._etags.keep(key, token, entry, response.body)
         return Reply(data, response.status, False, request_id(response), at, entry.next_url, entry.linked)
 
-    async def _token(self, lane: Lane) -> str:
+    async def _token(self, lane: Lane, rights: Rights) -> str:
         try:
-            return await self._credentials.token(Rights.READ)
+            return await self._credentials.token(rights)
         except Transient as error:
             if error.cause is UnknownCause.RATE_LIMITED and lane is Lane.MONITOR:
                 self._pause(Lane.MONITOR, error.retry_after)

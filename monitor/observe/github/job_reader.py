@@ -31,7 +31,7 @@ from monitor.observe.github.runs_api import (
 )
 from monitor.observe.github.runs_on import read_pinned_group
 from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
-from monitor.observe.github.workflow_files import FOLDER
+from monitor.observe.github.workflow_jobs import FOLDER
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
 from monitor.system.log import clean

@@ -19,7 +19,7 @@ from typing import Any, Generic, TypeVar
 
 import msgspec
 
-from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised, Unreachable
+from monitor.model.errors import Conflict, MonitorError, NotFound, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.system.http import HttpResponse
 from monitor.system.log import clean
@@ -145,7 +145,7 @@ def error_of(response: HttpResponse, what: str, *, github_now: float) -> Monitor
         case 403:
             return Unauthorised(f"{message}{_wanted(response)}")
         case 404:
-            return Unauthorised(f"{message}; it does not exist or the credentials lack access{_wanted(response)}")
+            return NotFound(f"{message}; it does not exist or the credentials lack access{_wanted(response)}")
         case 409:
             return Conflict(message)
         case 410:
@@ -297,6 +297,12 @@ CACHE_ENTRIES = 4096
 CACHE_BYTES = 32 * 1024 * 1024
 """Total size of the compressed bodies; a response without its body is read again after a token change."""
 
+CACHE_DATA_BYTES = 64 * 1024 * 1024
+"""Total memory of the decoded responses."""
+
+_MEMORY_PER_JSON_BYTE = 3
+"""Bytes that decoded values take for each byte of their JSON: a job is about 330 bytes of JSON, and 920 in memory."""
+
 Key = tuple[str, tuple[tuple[str, str], ...], Any]
 """Path, parameters, and the type that the response was decoded to."""
 
@@ -315,10 +321,17 @@ class Kept:
 
 @dataclass(frozen=True, slots=True)
 class _Entry:
-    """A response, the hash of the token that its ETag belongs to, and its compressed body if it is needed."""
+    """A cached response.
+
+    Attributes:
+        owner: hash of the token that its ETag belongs to.
+        data_bytes: estimated memory of its decoded data.
+        body: compressed; empty if it is not needed.
+    """
 
     kept: Kept
     owner: bytes
+    data_bytes: int
     body: bytes = b""
 
 
@@ -335,6 +348,7 @@ class ETags:
         self._rotating = rotating
         self._entries: dict[Key, _Entry] = {}
         self._bytes = 0
+        self._data_bytes = 0
 
     @property
     def size(self) -> int:
@@ -361,11 +375,16 @@ class ETags:
         self._drop(key)
         if not answer.etag:
             return
+        # The body is no measure: decoding drops most of its fields.
+        data_bytes = _MEMORY_PER_JSON_BYTE * len(msgspec.json.encode(answer.data))
+        if data_bytes > CACHE_DATA_BYTES:
+            return
         known = self._rotating and _digest(self._accept, token, body) in answer.etag
         packed = zlib.compress(body, 1) if known else b""
-        self._entries[key] = _Entry(answer, _owner(token), packed)
+        self._entries[key] = _Entry(answer, _owner(token), data_bytes, packed)
         self._bytes += len(packed)
-        while len(self._entries) > CACHE_ENTRIES or self._bytes > CACHE_BYTES:
+        self._data_bytes += data_bytes
+        while len(self._entries) > CACHE_ENTRIES or self._bytes > CACHE_BYTES or self._data_bytes > CACHE_DATA_BYTES:
             self._drop(next(iter(self._entries)))
 
     def use(self, key: Key) -> None:
@@ -377,6 +396,7 @@ class ETags:
         entry = self._entries.pop(key, None)
         if entry is not None:
             self._bytes -= len(entry.body)
+            self._data_bytes -= entry.data_bytes
 
 
 def _owner(token: str) -> bytes:

@@ -3,90 +3,115 @@
 That needs the optional permission *Contents: read*.
 """
 
-import base64
-import re
-from collections.abc import Iterator, Sequence
-from urllib.parse import quote
+from collections import defaultdict
+from collections.abc import Sequence
 
-import msgspec
-
-from monitor.model.errors import MonitorError, Permanent
+from monitor.model.errors import MonitorError
 from monitor.model.job_place import WorkflowFile
 from monitor.model.runs import RunJobs, RunsOn
 from monitor.observe.github.client import GitHubClient
-from monitor.system import yaml_text
+from monitor.observe.github.workflow_expressions import START
+from monitor.observe.github.workflow_files import UNNAMED, Files, read_file
+from monitor.observe.github.workflow_jobs import FOLDER, Definition, File, definitions
 from monitor.system.log import clean
 
-MOST_FILES = 4
-"""Most workflow files that are read for one job."""
+MOST_FILES = 8
+"""Most called workflow files that are read for one job or run."""
 
-_EXPRESSION = "${{"
-_VARIABLE = re.compile(r"\bvars(?:\.|\[')(\w+)")
-
-
-class _Content(msgspec.Struct, frozen=True):
-    content: str = ""
+_CALLS = " / "
+"""GitHub names the job of a called workflow ``CALLER / NAME``."""
 
 
 async def read_pinned_group(client: GitHubClient, files: Sequence[WorkflowFile], job_name: str) -> str | None:
-    """Return the runner group that a job is limited to; empty if it names none, None if that is unknown."""
-    if not 0 < len(files) <= MOST_FILES:
+    """Return the runner group that a job is limited to; empty if it names none, None if that is unknown.
+
+    ``files`` are those that its run calls, followed by the run's own.
+    """
+    if not files:
         return None
+    named = [_file(file.repository, file.path, file.commit) for file in files[-1 - MOST_FILES :]]
     try:
-        texts = [await _read(client, file.repository, file.path, file.commit) for file in files]
+        texts = [await read_file(client, file) for file in named]
     except MonitorError:
         return None
-    return pinned_group(texts, job_name)
+    return pinned_group(texts, job_name, named)
 
 
-async def read_runs_on(client: GitHubClient, run: RunJobs) -> dict[int, RunsOn]:
-    """Return ``runs-on`` by id for the jobs that a run's own file defines. Raises as ``GitHubClient.get``."""
-    async with client.in_bulk:
-        definitions = list(_definitions(await _read(client, run.repository, run.workflow, run.commit)))
-    found = {job.id: {value for title, value in definitions if _may_name(title, job.name)} for job in run.jobs}
-    return {number: values.pop() for number, values in found.items() if len(values) == 1}
+def pinned_group(texts: Sequence[str], job_name: str, files: Sequence[File] = (UNNAMED,)) -> str | None:
+    """Return the group on which all definitions that may be the job's agree. The last file is the run's own."""
+    runs_on = _Jobs(definitions(files[-1], dict(zip(files, texts, strict=True)))).runs_on(job_name)
+    return runs_on.group if runs_on else None
 
 
-async def _read(client: GitHubClient, repository: str, path: str, commit: str) -> str:
-    address = quote(f"/repos/{repository}/contents/{path}")
-    reply = await client.get(address, {"ref": commit} if commit else None, shape=_Content)
-    try:
-        return base64.b64decode(reply.data.content).decode(errors="replace")
-    except ValueError:
-        raise Permanent(f"GET {address}: invalid content") from None
+async def read_runs_on(client: GitHubClient, run: RunJobs, *, given_inputs: bool = True) -> dict[int, RunsOn]:
+    """Return ``runs-on`` by id for a run's jobs. Raises as ``read_file`` if the run's own file can't be read.
+
+    ``given_inputs`` is whether the run may have been started with inputs, which GitHub's API does not show.
+    """
+    file = _file(run.repository, run.workflow, run.commit)
+    called = [job.name for job in run.jobs if _CALLS in job.name]
+
+    def may_define_a_job(placeholder: Definition) -> bool:
+        return any(_may_name(placeholder.titles, name) for name in called)
+
+    text = await read_file(client, file)
+    _, found = await Files(client, MOST_FILES).follow(file, text, may_define_a_job, given_inputs=given_inputs)
+    jobs = _Jobs(found)
+    return {job.id: runs_on for job in run.jobs if (runs_on := jobs.runs_on(job.name))}
 
 
-def pinned_group(workflows: Sequence[str], job_name: str) -> str | None:
-    """Return the group on which all definitions that may be the job's agree; None if they differ or compute it."""
-    name = job_name.rpartition(" / ")[2]
-    groups = {value.group for text in workflows for title, value in _definitions(text) if _may_name(title, name)}
-    return groups.pop() if len(groups) == 1 else None
+def _file(repository: str, path: str, commit: str) -> File:
+    return File(repository, path.partition("@")[0].removeprefix(f"{FOLDER}/"), commit)
 
 
-def _definitions(text: str) -> Iterator[tuple[str, RunsOn]]:
-    """Yield the name and ``runs-on`` of each job in a workflow file."""
-    try:
-        document = yaml_text.load(text)
-    except yaml_text.YamlError:
-        return
-    jobs = document.get("jobs") if isinstance(document, dict) else None
-    for key, job in jobs.items() if isinstance(jobs, dict) else ():
-        if isinstance(job, dict) and "runs-on" in job:
-            yield str(job.get("name", key)), _runs_on(job["runs-on"])
+class _Jobs:
+    """Finds the definitions of jobs by the names that GitHub shows."""
+
+    def __init__(self, found: Sequence[Definition]) -> None:
+        self._by_name: dict[str | None, list[Definition]] = defaultdict(list)
+        self._by_titles: dict[tuple[str, ...], list[Definition]] = defaultdict(list)
+        for definition in found:
+            self._by_name[definition.name].append(definition)
+            self._by_titles[tuple(map(_up_to_expression, definition.titles))].append(definition)
+
+    def runs_on(self, name: str) -> RunsOn | None:
+        """Return what all definitions that may be the job's have in common; None if there is none."""
+        possible = self._by_name.get(name) or [
+            definition for titles, same in self._by_titles.items() if _may_name(titles, name) for definition in same
+        ]
+        if not possible:
+            return None
+        groups = {group for definition in possible for group in definition.groups}
+        group = groups.pop() if len(groups) == 1 else None
+        return RunsOn(
+            group=group and clean(group),
+            computed=any(definition.varies for definition in possible),
+            variables=frozenset.intersection(*(definition.variables for definition in possible)),
+        )
 
 
-def _runs_on(value: object) -> RunsOn:
-    group = str(value.get("group", "")) if isinstance(value, dict) else ""
-    labels = value.get("labels") if isinstance(value, dict) else value
-    written = " ".join(label for label in (labels if isinstance(labels, list) else [labels]) if isinstance(label, str))
-    return RunsOn(
-        group=None if _EXPRESSION in (value if isinstance(value, str) else group) else clean(group),
-        computed=_EXPRESSION in written,
-        variables=frozenset(_VARIABLE.findall(written.casefold())),
-    )
+def _up_to_expression(title: str) -> str:
+    fixed, expression, _ = title.partition(START)
+    return fixed + expression
 
 
-def _may_name(title: str, name: str) -> bool:
-    """Return whether a job with this title in the file may be shown as ``name``; a matrix appends its values."""
-    fixed, expression, _ = title.partition(_EXPRESSION)
+def _may_name(titles: Sequence[str], name: str) -> bool:
+    """Return whether a job with these titles, its callers' and its own, may be shown as ``name``."""
+    if len(titles) == 1:
+        return _fits(titles[0], name)
+    # A title may contain the separator too, so each one in the name is tried.
+    parts, starts = name.split(_CALLS, 2 * len(titles)), {0}
+    for title in titles[:-1]:
+        starts = {
+            end
+            for start in starts
+            for end in range(start + 1, len(parts))
+            if _fits(title, _CALLS.join(parts[start:end]))
+        }
+    return any(_fits(titles[-1], _CALLS.join(parts[start:])) for start in starts)
+
+
+def _fits(title: str, name: str) -> bool:
+    """Return whether one title may be shown as ``name``; a matrix appends its values."""
+    fixed, expression, _ = title.partition(START)
     return name.startswith(fixed) if expression else name == title or name.startswith(f"{title} (")

@@ -5,8 +5,9 @@ pushed repositories are read, one of each workflow first, as a workflow usually 
 """
 
 import re
-from collections import defaultdict, deque
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 
 import msgspec
 import structlog
@@ -31,13 +32,17 @@ from monitor.observe.github.runs_api import (
     runs_path,
 )
 from monitor.observe.github.runs_on import read_runs_on
-from monitor.observe.github.workflow_files import FOLDER, read_file, workflow_document
+from monitor.observe.github.workflow_files import read_file
+from monitor.observe.github.workflow_jobs import FOLDER, File, inputs_of, triggers
 from monitor.system.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 
 _WEB_ADDRESS = re.compile(r"https?://[!#-;=?-~]+")
 """Excludes characters that would end the URL in a page or report: blanks, quotes and angle brackets."""
+
+_ASK_AGAIN_AFTER = 3600.0
+"""Seconds for which a refused workflow file is not read again. The permission may be granted at any time."""
 
 
 class _Dispatched(msgspec.Struct, frozen=True):
@@ -53,7 +58,8 @@ class GitHubJobs:
 
     def __init__(self, clients: Mapping[str, GitHubClient]) -> None:
         self._clients = clients
-        self._unreadable: deque[tuple[str, str, str]] = deque(maxlen=1000)
+        self._refused_until: dict[tuple[str, str, str], float] = {}
+        """By connection, repository and workflow file."""
 
     async def search(self, connection: str, query: RunQuery) -> RunSearch:
         """Read the runs that may have a stranded job."""
@@ -72,22 +78,26 @@ class GitHubJobs:
         return await read_newer_run(self._clients[connection], (repository, run_id), tag=tag)
 
     async def runs_on(self, connection: str, runs: Sequence[RunJobs]) -> Mapping[int, RunsOn]:
-        """Return ``runs-on`` by job id. Few credentials can read workflow files, so one run of each goes first."""
+        """Return ``runs-on`` by job id. Reading workflow files is optional, so one run of each goes first."""
         first = list({(run.repository, run.workflow): run for run in runs}.values())
         found: dict[int, RunsOn] = {}
+        now = self._clients[connection].now()
+        self._refused_until = {file: until for file, until in self._refused_until.items() if until > now}
         for batch in (first, [run for run in runs if run not in first]):
             for part in await gather_all(self._runs_on(connection, run) for run in batch):
                 found |= part
         return found
 
     async def _runs_on(self, connection: str, run: RunJobs) -> Mapping[int, RunsOn]:
-        file = (connection, run.repository, run.workflow)
-        if file in self._unreadable or not run.workflow.startswith(FOLDER):
+        client, file = self._clients[connection], (connection, run.repository, run.workflow)
+        # That event runs the file of the base branch, but the run's commit is the pull request's.
+        if file in self._refused_until or not run.workflow.startswith(FOLDER) or run.event == "pull_request_target":
             return {}
+        unfinished = replace(run, jobs=tuple(job for job in run.jobs if job.conclusion != "success"))
         try:
-            return await read_runs_on(self._clients[connection], run)
+            return await read_runs_on(client, unfinished, given_inputs=run.event == "workflow_dispatch")
         except Unauthorised:
-            self._unreadable.append(file)
+            self._refused_until[file] = client.now() + _ASK_AGAIN_AFTER
         except MonitorError as error:
             log.debug("failed to read a workflow file", repository=run.repository, reason=str(error))
         return {}
@@ -151,22 +161,13 @@ async def read_inputs(client: GitHubClient, workflow: CanaryWorkflow) -> frozens
 
     Needs the permission *Contents: read*.
     """
-    path = f"/repos/{workflow.repository}/contents/{FOLDER}/{workflow.file}"
-    return inputs_taken(await read_file(client, path, workflow.ref))
+    return inputs_taken(await read_file(client, File(workflow.repository, workflow.file, workflow.ref), fresh=True))
 
 
 def inputs_taken(text: str) -> frozenset[str] | None:
     """Return the inputs of a workflow's ``workflow_dispatch``; None if it has none, or is not a workflow."""
-    document = workflow_document(text)
-    # In YAML 1.1, which PyYAML reads, a bare ``on`` is true.
-    events = document.get("on", document.get(True))  # type: ignore[call-overload]
-    if isinstance(events, str | list):
-        return frozenset() if "workflow_dispatch" in ([events] if isinstance(events, str) else events) else None
-    if not isinstance(events, dict) or "workflow_dispatch" not in events:
-        return None
-    asked = events["workflow_dispatch"]
-    inputs = asked.get("inputs") if isinstance(asked, dict) else None
-    return frozenset(map(str, inputs)) if isinstance(inputs, dict) else frozenset()
+    events = triggers(text)
+    return frozenset(inputs_of(events["workflow_dispatch"])) if "workflow_dispatch" in events else None
 
 
 MOST_REPOSITORIES = 30

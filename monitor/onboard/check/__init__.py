@@ -19,8 +19,8 @@ from monitor.model.status import TakeoverOutcome
 from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
 from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows
-from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows
-from monitor.onboard.check.recommendations import recommendation_rows
+from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows, unchecked_workflow_rows
+from monitor.onboard.check.recommendations import recommendation_rows, repeatable_rows
 from monitor.onboard.check.results import Area, Facts, Result, Row, worst
 from monitor.onboard.check.time_to_switch import fleet_rows, time_rows
 from monitor.replay.takeover import Present, takeovers
@@ -30,11 +30,14 @@ __all__ = ["Facts", "Result", "Row", "preflight", "worst"]
 TAKEOVER = "if it fails now"
 """Name of the check that shows which cluster would take over a pool."""
 
+_EXPLAIN_NO_TAKEOVER = frozenset({TAKEOVER, "workflow files", "links"})
+"""Checks whose warnings are never the reason that no cluster would take over."""
+
 
 def preflight(facts: Facts) -> tuple[Row, ...]:
     """Return a row for every check that the configuration needs, including those without a result."""
     rows = tuple(_rows(facts))
-    if all(row.result is Result.PASS or row.check == TAKEOVER for row in rows):
+    if all(row.result is Result.PASS or row.check in _EXPLAIN_NO_TAKEOVER for row in rows):
         return rows
     # Each problem already has a row with its fix, so leave out the consequences.
     return tuple(row for row in rows if row.result is Result.PASS or row.check != TAKEOVER)
@@ -50,6 +53,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
         yield from cluster_rows(cluster, view.clusters[cluster.name], facts.at)
     for connection in facts.connections.values():
         yield from connection_rows(connection, facts)
+        yield from unchecked_workflow_rows(connection, facts)
     yield from scale_set_rows(facts, view)
     yield from _runner_rows(facts, patient)
     for pool in fleet.pools.values():
@@ -61,6 +65,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from surroundings_rows(facts)
     yield from (Area("configuration").warned("advice", advice) for advice in facts.advice)
     yield from recommendation_rows(fleet)
+    yield from repeatable_rows(facts, assessment.labels)
 
 
 def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:

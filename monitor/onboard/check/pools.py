@@ -408,9 +408,32 @@ def pinned_rows(members: Sequence[MemberView], facts: Facts) -> Iterator[Row]:
         yield area.warned(check, f"{pin} is hard-coded in {_names(list(files))}; those jobs can't fail over", hint)
     if workflows.unread:
         text = f"can't read the workflows of {_names(list(workflows.unread))} to find jobs that can't fail over"
-        yield area.recommended("workflow files", text, "search them for 'group:', or use a token with 'Contents: read'")
-    elif workflows.read and not pins:
+        yield area.recommended("workflow files", text, "search them for 'group:', or grant 'Contents: read'")
+    elif workflows.read and not pins and not _unchecked(connection, facts):
         yield area.passed(check, f"no workflow in {_names(list(workflows.read))} is tied to one cluster")
+
+
+def unchecked_workflow_rows(connection: ConnectionFacts, facts: Facts) -> Iterator[Row]:
+    """Report what ``pinned_rows`` could not check. Nobody knows which pools it concerns, so there is one row."""
+    pools = (pool for pool in facts.settings.fleet.pools.values() if pool.connection == connection.name)
+    if not any(len({member.gate for member in pool.members}) > 1 for pool in pools):
+        return
+    area, workflows = Area(f"github {connection.name}"), connection.workflows
+    if unchecked := _unchecked(connection, facts):
+        hint = "check by hand that they name no runner group or label that only one cluster has"
+        yield area.warned("workflow files", unchecked, hint)
+    elif not connection.access.sentinel_repositories and not workflows.read and not workflows.unread:
+        text = "no workflows were read, because no repository with recent jobs of these pools was found"
+        yield area.recommended("workflow files", text, f"set github.{connection.name}.sentinel_repositories")
+
+
+def _unchecked(connection: ConnectionFacts, facts: Facts) -> str:
+    fleet = facts.settings.fleet
+    canaries = (pool.canary_workflow for pool in fleet.pools.values())
+    return connection.workflows.unchecked(
+        {member.gate.variable for member in fleet.members},
+        {f"{canary.repository}/{canary.file}" for canary in canaries if canary},
+    )
 
 
 def _parking(area: Area, pool: Pool, seen: GitHubObservation) -> Iterator[Row]:

@@ -2,10 +2,12 @@
 
 from collections.abc import Iterator
 
-from monitor.config.recommended import OVERFLOW, RESCUE
+from monitor.config.recommended import OVERFLOW, REPEATABLE_COST, REPEATABLE_GAIN, RESCUE, patterns
+from monitor.config.rendering import flow
 from monitor.model.fleet import Fleet, GateStrategy, Mode, Order, Overflow, Pool, RescueMode, Serve
+from monitor.model.github import FurtherLabels
 from monitor.model.text import count, listed
-from monitor.onboard.check.results import Area, Row
+from monitor.onboard.check.results import Area, Facts, Row
 
 _NAMED = 5
 """Maximum number of pools in a line; the rest are only counted."""
@@ -26,6 +28,27 @@ def recommendation_rows(fleet: Fleet) -> Iterator[Row]:
                 f"Set '{setting.key}: {setting.value}' for {affected}. {setting.gain}",
                 setting.cost,
             )
+
+
+def repeatable_rows(facts: Facts, labels: FurtherLabels) -> Iterator[Row]:
+    """Suggest workflows for ``automation.repeatable_workflows`` that the settings neither list nor exclude."""
+    rescue, files = facts.settings.rescue, list[str]()
+    for name, connection in facts.connections.items():
+        pools = (pool for pool in facts.settings.fleet.pools.values() if pool.connection == name)
+        members = [member for pool in pools for member in pool.members]
+        offered = (label for member in members for label in (member.scale_set, *(labels.get(member.name) or ())))
+        for file in connection.workflows.repeatable_for((member.gate.group for member in members), offered):
+            repository, _, workflow = file.rpartition("/")
+            settled = rescue.repeats(repository, workflow) or rescue.excludes(repository, workflow)
+            if rescue.allows(repository) and not settled:
+                files.append(file)
+    if files:
+        yield Area("fleet").recommended(
+            "repeatable workflows",
+            f"Found {count(len(files), 'pull request workflow')} with cancel-in-progress and no environment. Consider "
+            f"adding {flow(patterns(files))} to automation.repeatable_workflows. {REPEATABLE_GAIN}",
+            REPEATABLE_COST,
+        )
 
 
 def _could_overflow_on_load(pool: Pool) -> bool:

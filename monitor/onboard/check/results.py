@@ -288,7 +288,7 @@ class ConnectionFacts:
         service: the Actions service; None if it is not used.
         hourly: idle requests per hour that count against the limit, and those that are free.
         busy: requests per hour that count at the organisation's current activity.
-        workflows: what the workflows of the sentinel repositories ask for.
+        workflows: what the workflows of the sentinel repositories ask for; without any, those of the pools' users.
         canaries: by pool, for those that have a canary workflow.
         renamed: current full names of renamed repositories, by the name in the configuration.
         runner_version_ends: when GitHub stops accepting the versions of runners and scale sets, if it reports that.

@@ -6,8 +6,10 @@ facts too.
 
 import asyncio
 
+from monitor.assess import Memory, assess
 from monitor.config import advise
 from monitor.daemon.components import Seams
+from monitor.model.github import FurtherLabels
 from monitor.model.ports import Clock
 from monitor.model.runner_versions import version_of
 from monitor.model.settings import Settings
@@ -29,10 +31,14 @@ async def gather(settings: Settings, clock: Clock, seams: Seams) -> Facts:
         sets = [one for observation in seen if observation for one in observation.scale_sets or ()]
         return frozenset(version for one in sets if (version := version_of(one.runner_image)))
 
+    async def labels() -> FurtherLabels:
+        so_far = Facts(settings, clock.now(), {facts.name: facts for facts in await asyncio.shield(read)})
+        return assess(Memory(), so_far.snapshot, settings.fleet, {}, so_far.at)[1].labels
+
     clusters, connections, around = await asyncio.gather(
         read,
         asyncio.gather(
-            *(connection_facts(settings, name, clock, seams, runner_versions) for name in settings.connections)
+            *(connection_facts(settings, name, clock, seams, runner_versions, labels) for name in settings.connections)
         ),
         surroundings(settings, clock, seams),
     )

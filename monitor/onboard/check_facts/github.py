@@ -11,7 +11,7 @@ from monitor.act.canary import INPUTS
 from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow, Pool
-from monitor.model.github import GitHubObservation, RunnerGroup, Visibility
+from monitor.model.github import FurtherLabels, GitHubObservation, JobRouting, RunnerGroup, Visibility
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
@@ -28,7 +28,7 @@ from monitor.observe.github.runs_api import (
 )
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
 from monitor.observe.github.workflow_files import read_requests
-from monitor.observe.github.workflows import read_inputs, workflow_state
+from monitor.observe.github.workflows import read_inputs, read_users, workflow_state
 from monitor.onboard.activity import read_activity
 from monitor.onboard.check.access import repository_keys
 from monitor.onboard.check.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried
@@ -63,7 +63,7 @@ async def _facts(
 async def _no_contents(client: GitHubClient) -> bool:
     """Return whether this is an App without the optional permission to read files."""
     try:
-        granted = await client.granted(Rights.READ)
+        granted = await client.granted(Rights.FILES)
     except MonitorError:
         return False
     return granted is not None and "contents" not in granted
@@ -139,10 +139,11 @@ async def connection_facts(
     clock: Clock,
     seams: Seams,
     runner_versions: Callable[[], Awaitable[frozenset[str]]],
+    labels: Callable[[], Awaitable[FurtherLabels]],
 ) -> ConnectionFacts:
     """Collect the facts about one connection; stop after a failed poll.
 
-    ``runner_versions`` waits for the versions that the clusters' scale sets name.
+    ``runner_versions`` waits for the versions that the clusters' scale sets name, and ``labels`` for their labels.
     """
     access, timing = settings.connections[name], settings.fleet.timing
     client = seams.github(access, timing, clock)
@@ -175,6 +176,9 @@ async def connection_facts(
         scopes = token.scopes if token is not None else None
         facts = replace(facts, canaries=await canary_facts(client, mine, scopes, limit))
         facts = await _with_details(facts, seen, client, parked, repository_keys(settings, name), limit)
+        names = full_names(access) or await _pool_users(settings, name, clock, seams, groups, await labels())
+        workflows = await in_time(read_requests(client, names), limit)
+        facts = replace(facts, workflows=workflows or WorkflowRequests(unread=names))
         facts = await in_time(_with_lists(facts, client, groups, mine, clock), limit) or facts
         activity = await in_time(
             read_activity(client, access.url, seen, groups, full_names(access), timing.poll), limit
@@ -187,6 +191,22 @@ async def connection_facts(
         return replace(facts, runner_version_ends=ends.ends)
     finally:
         await probe.close()
+
+
+async def _pool_users(
+    settings: Settings, name: str, clock: Clock, seams: Seams, groups: list[RunnerGroup], labels: FurtherLabels
+) -> tuple[str, ...]:
+    """Return the recently pushed repositories whose newest runs have used a pool of a connection."""
+    access, timing = settings.connections[name], settings.fleet.timing
+    routing = JobRouting.of((pool for pool in settings.fleet.pools.values() if pool.connection == name), labels)
+    # Without sentinel repositories, an App's usual token doesn't ask for the permission to read runs.
+    client = seams.github(replace(access, runs=True), timing, clock)
+    try:
+        reading = read_users(client, access.url, groups, routing, clock.now())
+        users = await in_time(reading, TIMEOUTS * timing.request_timeout)
+    finally:
+        await client.close()
+    return tuple(sorted({repository for of_pool in (users or {}).values() for repository in of_pool}))
 
 
 async def _with_details(
@@ -208,17 +228,15 @@ async def _with_details(
         limit: time limit in seconds for each request.
     """
     access, names = facts.access, full_names(facts.access)
-    sentinels, versions, workflows, renamed = await asyncio.gather(
+    sentinels, versions, renamed = await asyncio.gather(
         asyncio.gather(*(tried(_runs(client, name), limit) for name in names)),
         in_time(_versions(client, access), limit),
-        in_time(read_requests(client, names), limit),
         _renamed(client, named, limit),
     )
     return replace(
         facts,
         sentinels=dict(zip(names, sentinels, strict=True)),
         runner_versions=versions,
-        workflows=workflows or WorkflowRequests(unread=names),
         renamed=renamed,
         service=_service(seen, parked) if access.actions_service else None,
     )

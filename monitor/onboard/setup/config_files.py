@@ -43,7 +43,14 @@ def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str)
         for cluster in target.clusters
     ]
     pools = [_pool(survey, target, pool, branch) for pool in target.pools]
-    return config_text(header, [connection], clusters, pools, automation=True)
+    return config_text(header, [connection], clusters, pools, automation=True, repeatable=repeatable(survey, target))
+
+
+def repeatable(survey: Survey, target: Target) -> list[str]:
+    """Return the candidates for ``automation.repeatable_workflows``."""
+    members = [member for pool in target.pools for member in pool.members]
+    groups = (group for member in members for group in (member.group, member.source.group))
+    return survey.workflows.repeatable_for(groups, (label for member in members for label in member.labels))
 
 
 def _credentials(survey: Survey, choices: Choices) -> str:

@@ -218,7 +218,8 @@ def app_step(survey: Survey, choices: Choices, progress: Progress, permissions: 
     )
     blocks = (
         (
-            f"1. Open [this form]({app_link(url, permissions)}) and create the App. It asks for {rights}.\n"
+            f"1. Open [this form]({app_link(url, permissions)}) and create the App. It asks for {rights}. "
+            "`contents` is optional. It lets arc-monitor read workflow files, to find jobs that can't fail over.\n"
             f"2. Note the App ID. Generate a private key, and save it here as `{APP_KEY}`.\n"
             f"3. Install the App on {where}. The installation ID is the number at the end of the page's URL."
         ),

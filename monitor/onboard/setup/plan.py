@@ -4,13 +4,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from monitor.config import parse
-from monitor.model.text import inline, listed, name_list, plain
+from monitor.model.text import count, inline, listed, name_list, plain
 from monitor.model.urls import Scope
 from monitor.onboard.setup import arc_steps, daemon_steps, github_steps
-from monitor.onboard.setup.config_files import CONFIG, chart_values, laptop_config
+from monitor.onboard.setup.config_files import CONFIG, chart_values, laptop_config, repeatable
 from monitor.onboard.setup.step import Commands, Step
 from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
-from monitor.onboard.setup.target import Target
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Target
 
 PLAN = "PLAN.md"
 
@@ -132,6 +132,11 @@ def _cautions(survey: Survey, target: Target) -> Iterator[str]:
             "The plan adds no canary workflow, so a drill needs a real job."
         )
     yield from _pinned(survey, target)
+    if candidates := repeatable(survey, target):
+        yield (
+            f"{count(len(candidates), 'workflow')} may be safe to repeat: {plain(name_list(candidates))}. For faster "
+            f"re-runs, review automation.repeatable_workflows in {CONFIG}, which is commented out."
+        )
     if not survey.sentinels:
         yield f"No recent jobs were found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
 
@@ -152,6 +157,9 @@ def _pinned(survey: Survey, target: Target) -> Iterator[str]:
             f"The {plain(pin)} is hard-coded in {plain(name_list(files))}. Those jobs can't fail over, and stay queued "
             "if no open scale set matches. Change their runs-on before the first step."
         )
+    variables = [pool.variable for pool in target.pools if by_variable]
+    if unchecked := survey.workflows.unchecked(variables, [f"{target.canary}/{CANARY_WORKFLOW}"]):
+        yield f"{plain(unchecked)} Check that they name no runner group, because such jobs can't fail over."
     if unread := survey.workflows.unread:
         yield (
             f"Can't read the workflows of {listed(list(unread))}. Check that no runs-on names a runner group, because "

@@ -111,6 +111,57 @@ def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
     assert f"group {group} is hard-coded in {name}/ci.yml" in rows["pool linux", "pinned workflows"]["text"]
 
 
+WORKFLOW_CHECKS = {"pinned workflows", "workflow files", "repeatable workflows"}
+IN_MATRIX = "jobs: {a: {runs-on: {group: '${{ matrix.g }}'}, strategy: {matrix: {g: [GROUP]}}}}"
+CALLED = "on: {workflow_call: {inputs: {g: {}}}}\njobs: {a: {runs-on: {group: '${{ inputs.g }}'}}}"
+CALLER = "jobs: {call: {uses: ./.github/workflows/called.yml, with: {g: GROUP}}}"
+TESTS = "on: pull_request\nconcurrency: {cancel-in-progress: true}\njobs: {a: {runs-on: linux}}"
+WORKFLOWS = {
+    "none": ({}, {("pass", "no workflow in")}),
+    "matrix": ({"ci.yml": IN_MATRIX}, {("warn", "hard-coded in REPO/ci.yml;")}),
+    "input": ({"ci.yml": CALLER, "called.yml": CALLED}, {("warn", "hard-coded in REPO/ci.yml, REPO/called.yml;")}),
+    "unknown caller": ({"called.yml": CALLED}, {("warn", "Can't resolve the runs-on of 1 job in REPO/called.yml.")}),
+    "too large": ({"ci.yml": "#" * 600_000}, {("warn", "Can't read 1 workflow file: REPO/ci.yml.")}),
+    "tests": (
+        {"ci.yml": TESTS},
+        {("pass", "no workflow in"), ("pass", "adding [REPO/ci.yml] to automation.repeatable")},
+    ),
+}
+
+
+@pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
+@pytest.mark.parametrize("case", WORKFLOWS)
+def test_workflows_pass_only_if_every_runs_on_is_resolved(site, served, check, case):
+    files, expected = WORKFLOWS[case]
+    group = site.document["pools"]["linux"]["members"][0]["runner_group"]
+    name = f"acme/{site.document['github']['acme']['sentinel_repositories'][0]}"
+    texts = {file: text.replace("GROUP", group) for file, text in files.items()}
+    served.do(lambda world: world.github.workflows.update({name: texts}))
+    try:
+        code, rows = check()
+    finally:
+        served.do(lambda world: world.github.workflows.clear())
+    said = {(row["result"], row["text"]) for (_, what), row in rows.items() if what in WORKFLOW_CHECKS}
+    assert (code, len(said)) == (Exit.OK, len(expected)), said
+    for result, words in expected:
+        assert any(result == found and words.replace("REPO", name) in text for found, text in said), said
+
+
+@pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
+def test_without_sentinels_the_workflows_of_the_pools_users_are_read(site, served, check):
+    del site.document["github"]["acme"]["sentinel_repositories"]
+    text = IN_MATRIX.replace("GROUP", site.document["pools"]["linux"]["members"][0]["runner_group"])
+    served.do(lambda world: world.github.queue_job(world.github.repository("web"), "linux", 1.0))
+    served.do(
+        lambda world: world.github.workflows.update({f"acme/{name}": {"ci.yml": text} for name in ("web", CANARY)})
+    )
+    try:
+        _, rows = check()
+    finally:
+        served.do(lambda world: world.github.workflows.clear())
+    assert "hard-coded in acme/web/ci.yml;" in rows["pool linux", "pinned workflows"]["text"]
+
+
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, served: ServedWorld, check: Check) -> None:
     name = site.document["github"]["acme"]["sentinel_repositories"][0]

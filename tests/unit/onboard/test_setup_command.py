@@ -37,7 +37,24 @@ async def test_setup_writes_the_plan_and_changes_nothing(open_site):
     assert not [path for path in files if site.world.github.token in path.read_text("utf-8")]
     link = site.steps()["Register a GitHub App"].partition("](")[2].partition(")")[0]
     asked = {name: level for name, [level] in parse_qs(urlsplit(link).query).items() if level in {"read", "write"}}
-    assert asked == {"organization_self_hosted_runners": "write", "actions": "write", "metadata": "read"}
+    needed = {"organization_self_hosted_runners": "write", "actions": "write", "metadata": "read"}
+    assert asked == needed | {"contents": "read"}
+
+
+@pytest.mark.unlike_github  # the extract of GitHub's API description has no operations for files
+async def test_setup_suggests_repeatable_workflows_and_counts_unresolved_jobs(open_site):
+    site = await open_site()
+    tests = "on: pull_request\nconcurrency: {cancel-in-progress: true}\njobs: {a: {runs-on: %s}}"
+    files = {"ci.yml": tests % "arc-runner-set", "hosted.yml": tests % "ubuntu-latest"}
+    files["picked.yml"] = "jobs: {a: {runs-on: '${{ needs.pick.outputs.runner }}'}}"
+    site.world.github.workflows["northwind/api"] = files
+    printed = await site.setup()
+    assert "1 workflow may be safe to repeat: northwind/api/ci.yml." in printed
+    assert "Can't resolve the runs-on of 1 job in northwind/api/picked.yml." in printed
+    config = site.plan / "config.yaml"
+    assert load(config).rescue.repeatable == ()
+    config.write_text(config.read_text().replace("#automation", "automation").replace("\n#  ", "\n  "))
+    assert load(config).rescue.repeatable == ("northwind/api/ci.yml",)
 
 
 @pytest.mark.unlike_github  # the extract of GitHub's API description has no operations for files

@@ -81,6 +81,15 @@ def test_bodies_have_a_total_size_limit_and_are_evicted_with_their_entry(monkeyp
     assert store.size == 0
 
 
+def test_decoded_responses_have_a_total_size_limit(monkeypatch):
+    monkeypatch.setattr(responses, "CACHE_DATA_BYTES", 10_000)
+    store = ETags(ACCEPT, rotating=False)
+    sizes = {"/1": 1000, "/2": 1000, "/3": 1000, "/4": 1000, "/too-large": 20_000}
+    for path, size in sizes.items():
+        store.keep((path, (), object), "t", Kept('"a"', "x" * size, "", False), b"")
+    assert [path for path in sizes if store.find((path, (), object), "t")] == ["/2", "/3", "/4"]
+
+
 def as_github(body: object) -> Answer:
     """Return a response whose ETag is computed the way GitHub reportedly does."""
 

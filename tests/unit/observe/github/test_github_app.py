@@ -73,6 +73,13 @@ async def test_cancelling_a_run_gets_its_permission_without_a_setting(key_file: 
     ]
 
 
+async def test_only_the_token_for_files_can_read_source_code(key_file):
+    scene = app_bench(key_file)
+    await scene.client.get("/meta")
+    await scene.client.get("/meta", rights=Rights.FILES)
+    assert ["contents" in seen.body["permissions"] for seen in scene.github.asked(MINT)] == [False, True]
+
+
 async def test_concurrent_requests_share_one_new_token(key_file: Path) -> None:
     scene = app_bench(key_file)
     await asyncio.gather(*(scene.client.get("/meta") for _ in range(10)))

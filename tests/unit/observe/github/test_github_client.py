@@ -8,7 +8,7 @@ import pytest
 import structlog
 from support.github.scripted import GROUPS, PRIMARY, SECONDARY, TOKEN, ScriptedClient, bench, group, reply
 
-from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised, Unreachable
+from monitor.model.errors import Conflict, MonitorError, NotFound, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
 from monitor.model.urls import GitHubUrl
@@ -56,7 +56,7 @@ SHAPES: list[tuple[str, object, int, dict[str, str], type[MonitorError], Unknown
     ("single sign-on", {"message": "Protected by SAML"}, 403, {"x_github_sso": "required; url=https://x"},
      Unauthorised, None, None, "single sign-on"),
     ("allow list", {"message": "acme has an IP allow list enabled"}, 403, {}, Unauthorised, None, None, "IP allow"),
-    ("hidden", {"message": "Not Found"}, 404, {}, Unauthorised, None, None, "lack access"),
+    ("hidden", {"message": "Not Found"}, 404, {}, NotFound, None, None, "lack access"),
     ("conflict", {"message": "Already exists"}, 409, {}, Conflict, None, None, "Already exists"),
     ("moved away", {"message": "Moved"}, 302, {"location": "https://elsewhere.test/"}, Permanent, None, None, "302"),
     ("bad version", {"message": "Unsupported version"}, 400, {}, Permanent, None, None, "Unsupported version"),
