@@ -35,7 +35,6 @@ tests:
     alertname: ArcMonitorDown
     exp_alerts:
     - exp_labels:
-        job: arc-monitor
         severity: page
       exp_annotations:
         summary: arc-monitor is down
@@ -82,7 +81,6 @@ tests:
     alertname: ArcMonitorNoLeader
     exp_alerts:
     - exp_labels:
-        job: arc-monitor
         severity: page
       exp_annotations:
         summary: arc-monitor has no leader
