@@ -1,6 +1,6 @@
 # Read-only access to ARC. Apply this to each monitored cluster, and give the daemon a kubeconfig for this service
-# account or for another identity bound to the role (see docs/credentials.md). Every permission is required;
-# 'arc-monitor check' reports any that are missing (see docs/rbac.md).
+# account or for another identity bound to the role (see docs/credentials.md). 'arc-monitor check' reports
+# any permission that is missing (see docs/rbac.md).
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -19,8 +19,11 @@ metadata:
   name: arc-monitor-reader
 rules:
   - apiGroups: [actions.github.com]
-    resources: [autoscalingrunnersets, autoscalinglisteners, ephemeralrunnersets, ephemeralrunners]
+    resources: [autoscalingrunnersets, autoscalinglisteners, ephemeralrunnersets]
     verbs: [list]
+  - apiGroups: [actions.github.com]
+    resources: [ephemeralrunners]
+    verbs: [list, watch]
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list]

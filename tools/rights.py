@@ -8,7 +8,7 @@ HEAD = """\
 
 arc-monitor never writes to the clusters that it monitors. If you keep its state in Kubernetes, it writes to one
 namespace in the management cluster. Both roles are included and minimal: `tests/real/integration/test_rights.py`
-removes each permission on a real kube-apiserver and verifies that a check fails.
+removes each permission on a real kube-apiserver and verifies that a check reports it.
 
 ## In a watched cluster
 
@@ -58,7 +58,10 @@ FOR_WATCHING = {
     "events": "count recent listener starts, diagnose pending runner pods, and find where a job ran",
     "pods/log": "find out why a listener exited, such as a session conflict",
 }
-WATCH_PODS = "capture the last log line of a listener that exits between polls, and see why runners are lost"
+FOR_THE_VERB_WATCH = {
+    "pods": "capture the last log line of a listener that exits between polls, and see why runners are lost",
+    "ephemeralrunners": "log every job. Without it, the job log misses some short jobs, and the check only says so",
+}
 FOR_STATE = {
     "configmaps": {
         "get": "read the desired state, running switches and requests",
@@ -94,7 +97,7 @@ def _row(group: str, resource: str, verb: str, purpose: str, check: str) -> str:
 
 
 def _watching(resource: str, verb: str) -> str:
-    return WATCH_PODS if verb == "watch" else FOR_WATCHING[resource]
+    return (FOR_THE_VERB_WATCH if verb == "watch" else FOR_WATCHING)[resource]
 
 
 def _single(manifest: str, role: str) -> list[tuple[str, str, str]]:

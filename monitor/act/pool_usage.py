@@ -6,29 +6,16 @@ Two things are kept in memory: the demand of each member, and the repositories w
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-import structlog
-
 from monitor.decide.demand import DemandRecord, with_reading
 from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
-from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.github import RunnerGroup
 from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
 from monitor.model.verdict import Assessment, Health
-from monitor.system.concurrency import gather_all
-from monitor.system.tracing import scope
-
-log = structlog.get_logger(__name__)
-
-SAMPLE_EVERY = 2
-"""Polls between two lists of a cluster's runners, plus ``PER_RUNNER`` seconds for each busy one."""
-
-PER_RUNNER = 0.2
-CLUSTERS_AT_ONCE = 4
 
 REMEMBERED_FOR = 86_400.0
 MOST_REMEMBERED = 1000
@@ -76,8 +63,6 @@ class PoolUsage:
         self.rescues = PastRescues()
         self._installed: dict[str, tuple[str, str]] = {}
         self._observed_at: dict[str, float] = {}
-        self._sampled_at: dict[str, float] = {}
-        self._sample_due: dict[str, None] = {}
 
     def update(self, fleet: Fleet, snapshot: Snapshot, assessment: Assessment, situation: Situation) -> None:
         """Record new observations."""
@@ -90,7 +75,6 @@ class PoolUsage:
                 continue
             self._observed_at[cluster] = seen.at
             members = [member for member in fleet.members_of(cluster) if len(fleet.pools[member.pool].places) > 1]
-            busy = 0
             for member in members:
                 flow = assessment.flows.get(member.name, UNKNOWN_FLOW)
                 if flow.demand is None or flow.installed_as is None:
@@ -105,27 +89,12 @@ class PoolUsage:
                     started_at=assessment.last_job_at.get(member.name),
                     delays=fleet.delays,
                 )
-                busy += flow.demand.busy
-            interval = SAMPLE_EVERY * fleet.timing.poll + busy * PER_RUNNER
-            if busy and seen.at >= self._sampled_at.get(cluster, 0.0) + interval:
-                self._sample_due[cluster] = None
-            else:
-                self._sample_due.pop(cluster, None)
 
     async def sample(self, fleet: Fleet, clusters: Mapping[str, ClusterProbe], now: float) -> None:
-        """Read the repositories of busy runners in the clusters whose turn it is. Errors do not raise."""
-        due = list(self._sample_due)[:CLUSTERS_AT_ONCE]
-        for cluster in due:
-            del self._sample_due[cluster]
-            self._sampled_at[cluster] = now
-        await gather_all(self._sample(fleet, name, clusters[name], now) for name in due if name in clusters)
-
-    async def _sample(self, fleet: Fleet, cluster: str, probe: ClusterProbe, now: float) -> None:
-        with scope("list busy runners", "poll", f"runs/{cluster}"):
-            try:
-                self.note_runs(fleet, cluster, await probe.runs(), now)
-            except MonitorError as error:
-                log.debug("failed to list the repositories of busy runners", cluster=cluster, reason=str(error))
+        """Remember the repositories of the jobs that the clusters have started since the last call."""
+        for cluster, probe in clusters.items():
+            if runs := probe.started_runs():
+                self.note_runs(fleet, cluster, runs, now)
 
     def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
         """Remember the repositories of the runs that have a job on a cluster's runners."""

@@ -28,6 +28,7 @@ from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
 from monitor.observe.github.auth import GhToken
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.ended_jobs import EndedJobs
 from monitor.observe.github.probe import RestProbe, full_names
 from monitor.observe.github.webhook_jobs import WorkflowJobs
 from monitor.observe.github.workflows import GitHubJobs
@@ -35,6 +36,7 @@ from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.status_page import StatusPageProbe
+from monitor.records.job_keeper import JobSources
 from monitor.status.actions import Links
 from monitor.system.clock import clock_error
 from monitor.system.files import KillSwitch
@@ -63,9 +65,9 @@ class Seams:
         http = self.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file))
         return GitHubClient(access, http, clock, login)
 
-    def cluster(self, access: ClusterAccess, timing: Timing, clock: Clock) -> KubernetesProbe:
-        """Return a probe for a cluster, which also watches its runner pods."""
-        return KubernetesProbe(access, self.kube(access, timing), clock, timing, watch_runners=True)
+    def cluster(self, access: ClusterAccess, timing: Timing, clock: Clock, *, jobs: bool = False) -> KubernetesProbe:
+        """Return a probe for a cluster, which also watches its runner pods; with ``jobs``, its jobs too."""
+        return KubernetesProbe(access, self.kube(access, timing), clock, timing, watch_runners=True, watch_jobs=jobs)
 
 
 def _http(url: str, timeout: float, tls: TlsFiles) -> HttpClient:
@@ -91,10 +93,11 @@ class Probes:
     """All probes by name, and the clients that they use."""
 
     clients: Mapping[str, GitHubClient]
-    clusters: Mapping[str, ClusterProbe]
+    clusters: Mapping[str, KubernetesProbe]
     github: Mapping[str, GitHubProbe]
     webhooks: Mapping[str, WorkflowJobs]
     page: StatusProbe | None
+    jobs: JobSources
 
     @property
     def clock_error(self) -> float | None:
@@ -152,7 +155,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     timing, clock, seams = settings.fleet.timing, base.clock, base.seams
     page = _page(settings, base, before)
     old = before.settings if before else settings
-    past = before.probes if before else Probes({}, {}, {}, {}, None)
+    past = before.probes if before else Probes({}, {}, {}, {}, None, JobSources({}, {}, {}))
     same_timeout = old.fleet.timing.request_timeout == timing.request_timeout
     clients = {
         name: _kept(past.clients, name, alike=same_timeout and old.connections.get(name) == access)
@@ -161,7 +164,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     }
     clusters = {
         name: _kept(past.clusters, name, alike=old.fleet.timing == timing and old.clusters.get(name) == access)
-        or seams.cluster(access, timing, clock)
+        or seams.cluster(access, timing, clock, jobs=True)
         for name, access in settings.clusters.items()
     }
     webhooks = {
@@ -181,7 +184,13 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
         github[name] = _kept(past.github, name, alike=alike) or RestProbe(
             access, clients[name], pools, clock, timing, webhooks.get(name)
         )
-    return Probes(clients, clusters, github, webhooks, page)
+    ended_jobs = {
+        name: _kept(past.jobs.github, name, alike=clients[name] is past.clients.get(name))
+        or EndedJobs(access.url, clients[name], clock)
+        for name, access in settings.connections.items()
+    }
+    jobs = JobSources({name: probe.jobs for name, probe in clusters.items() if probe.jobs}, ended_jobs, webhooks)
+    return Probes(clients, clusters, github, webhooks, page, jobs)
 
 
 def _page(settings: Settings, base: Runtime, before: Components | None) -> StatusProbe | None:

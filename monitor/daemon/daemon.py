@@ -3,6 +3,7 @@
 import asyncio
 import itertools
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 
 import structlog
@@ -25,6 +26,7 @@ from monitor.model.status import Status
 from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.records.history import config_parts
+from monitor.records.job_keeper import JobKeeper
 from monitor.status.build import packed
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
@@ -38,6 +40,9 @@ COMPARE_EVERY = 300.0
 difference, because during a rollout there are both configurations."""
 
 _LOGGED = 10
+
+JOB_LOG_AWAITED = 2.0
+"""Seconds for which a step of the job log is awaited, after a follow-up and before stopping. A slow one goes on."""
 
 HANGS_AFTER = 5
 """Number of lease durations after which a running cycle is considered hung."""
@@ -78,6 +83,9 @@ class Daemon:
         self.board = Board(tuple(self.targets))
         self._polled: dict[str, float] = {}
         self._cycle = Cycle(settings.fleet, self.board, store, lease, self._components.reconciler, clock, self._report)
+        self._job_log = JobKeeper(store, lease, clock)
+        self._job_log_step: asyncio.Task[None] | None = None
+        self._status: Status | None = None
         self._cycling = asyncio.Lock()
         self._stopping = False
         self._cycle_started_at: float | None = None
@@ -216,8 +224,31 @@ class Daemon:
             self._cycle_started_at = None
 
     async def follow_up(self) -> None:
-        """Look for jobs that finished switches left behind, without delaying a cycle."""
+        """Look for jobs that finished switches left behind, and keep the job log, without delaying a cycle."""
         await self._components.reconciler.follow_up()
+        if self._status is None or self._stopping or self._job_log_step is not None:
+            return
+        step = self._job_log_step = asyncio.create_task(self._keep_job_log(self._status))
+        await asyncio.wait([step], timeout=JOB_LOG_AWAITED)
+        if step.done() and not step.cancelled():
+            step.result()
+
+    async def _keep_job_log(self, status: Status) -> None:
+        try:
+            with scope("keep job log", "poll", "job-log"):
+                await self._job_log.step(status, self._components.probes.jobs)
+        finally:
+            self._job_log_step = None
+
+    async def _flush_job_log(self) -> None:
+        """End a running step, which the flush repeats as far as needed, and write the log unless that takes long."""
+        if (step := self._job_log_step) is not None:
+            step.cancel()
+            await asyncio.wait([step])
+        if self._status is not None:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(JOB_LOG_AWAITED):
+                    await self._job_log.flush(self._status, self._components.probes.jobs)
 
     async def renew(self) -> None:
         """Renew the lease while a long cycle runs; each cycle also renews it when it starts.
@@ -243,6 +274,7 @@ class Daemon:
         self.publisher.close()
         async with self._cycling:
             await self._cycle.flush()
+            await self._flush_job_log()
             await self._components.close()
             await self.jobs.close()
             if self._recorder is not None:
@@ -258,7 +290,7 @@ class Daemon:
 
     async def _report(self, status: Status) -> None:
         """Pass the result of a cycle to the status page, metrics, store and notifiers."""
-        self._doubts = _runner_list_needs(status)
+        self._doubts, self._status = _runner_list_needs(status), status
         if self._recorder is not None:
             self._recorder.record(status)
             status = replace(status, recorded=self._recorder.recorded)

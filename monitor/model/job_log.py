@@ -17,6 +17,9 @@ from monitor.model.text import DAY
 JOB_POD_NEVER_STARTED: Final = "job-pod-never-started"
 """The ``cause`` of a job in ARC's kubernetes mode whose own pod was still pending when it ended."""
 
+NAME_LENGTH: Final = 120
+"""Characters that are kept of the name of a job or a workflow."""
+
 OTHERS: Final = "(others)"
 """The name under which small workflows or repositories are totalled on a day that has too many to store."""
 
@@ -149,6 +152,36 @@ class JobRow(Struct, frozen=True, array_like=True, gc=False):
         no_runner, node, start, connect = (*steps, 0, 0, 0, 0)[:4]
         limit = no_runner if self.at_limit else 0
         return WaitParts(limit, no_runner - limit, node, start, connect, wait - marks[-1])
+
+
+class EndedJob(NamedTuple):
+    """A row as a cluster knows it, without a pool; ``scale_set`` is the name of the AutoscalingRunnerSet."""
+
+    namespace: str
+    scale_set: str
+    row: JobRow
+
+
+class JobReport(NamedTuple):
+    """What GitHub reports of a job that got a runner. Times are by our clock.
+
+    Attributes:
+        created_at: before any hold for an approval or a concurrency group.
+        queued_at: after such a hold; None unless webhooks have shown it.
+        ended_at: None while GitHub lists the job as running.
+    """
+
+    runner: str
+    repository: str
+    run_id: int
+    attempt: int
+    job_id: int
+    name: str
+    created_at: int | None
+    queued_at: int | None
+    started_at: int
+    ended_at: int | None
+    conclusion: str
 
 
 class JobTotals(Struct, frozen=True, array_like=True, gc=False):

@@ -11,8 +11,10 @@ from monitor.model.github import (
     GitHubObservation,
     Needs,
     Repository,
+    Run,
     StatusObservation,
 )
+from monitor.model.job_log import EndedJob, JobReport, LogGap
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.request import Request
@@ -20,6 +22,7 @@ from monitor.model.runner_versions import RunnerVersions
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunsAtWork, RunSearch, RunsOn
 from monitor.model.status import Notice, Status
 from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
+from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import GateState
 
 
@@ -62,11 +65,48 @@ class ClusterProbe(Protocol):
     async def runs(self) -> RunsAtWork:
         """Return the workflow runs that have a job on a runner of the cluster; raise a MonitorError if incomplete."""
 
+    def started_runs(self) -> RunsAtWork:
+        """Return the workflow runs that were seen to get a runner since the last call."""
+
     async def trace(self, runner: str) -> RunnerTrace | None:
         """Return what the cluster has of a runner, None if nothing; raise a MonitorError if it can't be read."""
 
     async def close(self) -> None:
         """Close the connections."""
+
+
+class ClusterJobs(Protocol):
+    """What a cluster shows of its jobs, for the job log. No method sends a request."""
+
+    def take_ended(self) -> list[EndedJob]:
+        """Return the jobs that have ended since the last call."""
+
+    def take_gaps(self) -> list[LogGap]:
+        """Return the periods in which jobs were missed since the last call, including one that has not ended."""
+
+    def unfinished(self) -> Mapping[str, Run | None]:
+        """Return the run, if there is one, of each runner whose end is still to be reported, by the runner's name."""
+
+
+class RunReports(Protocol):
+    """Reads the jobs of ended runs through one connection, for the job log."""
+
+    @property
+    def url(self) -> GitHubUrl:
+        """The connection's organisation, repository or enterprise."""
+
+    def may_read(self) -> bool:
+        """Return whether the log's share of the rate limit allows another request."""
+
+    async def read(self, run: Run) -> list[JobReport]:
+        """Return the jobs of all attempts of a run that got a runner; raise a MonitorError on failure."""
+
+
+class JobDeliveries(Protocol):
+    """The webhooks of one connection, for the job log."""
+
+    def take_ended(self) -> list[JobReport]:
+        """Return the jobs that were reported as completed since the last call."""
 
 
 class GitHubProbe(Protocol):

@@ -154,9 +154,9 @@ def _halve(part: Part) -> bool:
     return merged
 
 
-def packed(value: object) -> bytes:
+def packed(value: object, level: int = zlib.Z_DEFAULT_COMPRESSION) -> bytes:
     """Return a value as it is stored."""
-    return zlib.compress(msgspec.msgpack.encode(value))
+    return zlib.compress(msgspec.msgpack.encode(value), level)
 
 
 def unpacked(key: str, data: bytes | None, kind: type[T]) -> T | None:

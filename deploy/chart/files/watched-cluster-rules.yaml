@@ -1,7 +1,10 @@
 # Generated from deploy/watched-cluster-rbac.yaml by 'make generate'. Do not edit.
 - apiGroups: [actions.github.com]
-  resources: [autoscalingrunnersets, autoscalinglisteners, ephemeralrunnersets, ephemeralrunners]
+  resources: [autoscalingrunnersets, autoscalinglisteners, ephemeralrunnersets]
   verbs: [list]
+- apiGroups: [actions.github.com]
+  resources: [ephemeralrunners]
+  verbs: [list, watch]
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [list]

@@ -55,10 +55,12 @@ class Meter:
 
     Attributes:
         essential: a switch depends on the reading, so it may use the reserve.
+        cached: False for what is read only once. It would push the polls' responses out of the cache of ETags.
     """
 
     essential: bool = False
     counted: int = 0
+    cached: bool = True
 
 
 class Allowance:

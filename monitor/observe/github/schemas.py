@@ -213,6 +213,8 @@ class WorkflowJobShape(msgspec.Struct, frozen=True):
     runner_group_id: int | None = None
     runner_group_name: str | None = None
     name: str | None = None
+    runner_name: str | None = None
+    run_attempt: int | None = None
 
 
 class FullNameShape(msgspec.Struct, frozen=True):

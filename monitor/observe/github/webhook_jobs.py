@@ -12,7 +12,7 @@ order, a job that was ever reported as held is read before it counts.
 
 import math
 import re
-from collections import Counter, OrderedDict
+from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -25,10 +25,12 @@ import msgspec
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.flow import JobCounts, waited
 from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility
+from monitor.model.job_log import JobReport
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.ended_jobs import report_of
 from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, JobStarts, WaitingJob
 from monitor.observe.github.runs_api import (
@@ -58,6 +60,7 @@ MAX_PAST = 20_000
 MAX_DELIVERIES = 20_000
 MAX_RUNNING = 20_000
 MAX_HELD = 20_000
+_MAX_ENDED = 10_000
 _MAX_SCALE_SETS = 10_000
 _MAX_GROUPS = 1000
 
@@ -163,6 +166,8 @@ class WorkflowJobs:
         self._failed_in: OrderedDict[int, str] = OrderedDict()
         self._by_scale_set: OrderedDict[str, JobCounts] = OrderedDict()
         self._first_attempts = FirstAttempts()
+        self._queued_at: OrderedDict[int, float] = OrderedDict()  # of running jobs, after any hold
+        self._ended = deque[JobReport](maxlen=_MAX_ENDED)
         self._skew = 0.0
         self._feed = JobFeed()
         self._steady_since = 0.0
@@ -245,6 +250,12 @@ class WorkflowJobs:
         counted = Counter(one.repository for one in self._waiting.values())
         counted.update(self._running.values())
         return counted
+
+    def take_ended(self) -> list[JobReport]:
+        """Return the jobs that were reported as completed since the last call."""
+        ended = list(self._ended)
+        self._ended.clear()
+        return ended
 
     def taken_up(self, job_id: int) -> bool:
         """Return whether the job is known to have left the queue."""
@@ -410,12 +421,17 @@ class WorkflowJobs:
     def _count_start(self, job: WorkflowJobShape, started: float) -> None:
         """Count a job for the runner group that runs it, by its queue time if that is known."""
         known = self._waiting.get(job.id)
+        if known:
+            self._queued_at[job.id] = known.job.created_at
+            _shorten(self._queued_at, MAX_RUNNING)
         since = known.job.created_at if known else None if job.id in self._held else self._ours_at(job.created_at)
         waits = () if since is None else waited(started - self._first_attempts.started(_across_attempts(job), since))
         self._count(job, JobCounts(started=1, waits=waits))
 
     def _note_end(self, job: WorkflowJobShape, repository: str) -> None:
-        """Count a job for the runner group that ran it to completion."""
+        """Count a job for the runner group that ran it to completion, and keep it for the job log."""
+        if report := report_of(job, repository, self._skew, self._queued_at.pop(job.id, None)):
+            self._ended.append(report)
         group = job.runner_group_id
         if not job.runner_id or not group or job.started_at is None or job.completed_at is None:
             return

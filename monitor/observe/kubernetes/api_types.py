@@ -202,6 +202,16 @@ class EphemeralRunnerStatus(Wire, frozen=True):
     job_repository_name: str | None = None
     workflow_run_id: Whole | None = None
 
+    @property
+    def has_job(self) -> bool:
+        """Whether it names a job. Up to ARC 0.12 there is no ``jobId``, and GitHub may send the request id 0."""
+        return bool(self.job_id or self.job_request_id or self.workflow_run_id)
+
+    @property
+    def done(self) -> bool:
+        """Whether the runner has finished (ARC's ``EphemeralRunner.IsDone``)."""
+        return self.phase in {"Succeeded", "Failed", "Outdated"}
+
 
 class EphemeralRunner(Wire, frozen=True):
     """``ephemeralrunners.actions.github.com``."""
@@ -255,6 +265,7 @@ class Terminated(Wire, frozen=True):
     exit_code: Whole | None = None
     reason: str | None = None
     message: str | None = None
+    started_at: str | None = None
     finished_at: str | None = None
 
 

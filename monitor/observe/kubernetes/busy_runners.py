@@ -16,16 +16,12 @@ from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
 from monitor.system.log import clean
 
-_DONE = frozenset({"Succeeded", "Failed", "Outdated"})
-"""Phases in which an EphemeralRunner has finished (ARC's ``EphemeralRunner.IsDone``)."""
-
 _Entry = tuple[tuple[str, str], Run] | None
 
 
 def _entry(source: api_types.EphemeralRunner, _: float) -> _Entry:
     status, metadata = source.status or api_types.EphemeralRunnerStatus(), source.metadata
-    busy = (status.job_id or status.job_request_id) and status.phase not in _DONE
-    if not busy or not status.job_repository_name or not status.workflow_run_id:
+    if status.done or not status.job_repository_name or not status.workflow_run_id:
         return None
     scale_set = clean(metadata.namespace), clean(metadata.label(decode.SCALE_SET_LABEL))
     return scale_set, (clean(status.job_repository_name), status.workflow_run_id)

@@ -36,6 +36,7 @@ from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
 from monitor.observe.kubernetes.job_pods import JobPodReader
+from monitor.observe.kubernetes.job_watch import JobWatch
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
@@ -160,7 +161,10 @@ class KubernetesProbe:
 
     A poll takes at most ``timing.request_timeout`` seconds. A cluster that did not respond at all gets a single request
     per poll until it responds; one that is rate limiting gets none. With ``watch_runners``, the runner pods are also
-    watched between the polls, until ``close``.
+    watched between the polls, until ``close``; with ``watch_jobs``, so are the EphemeralRunners.
+
+    Attributes:
+        jobs: what the job log gets from this cluster; None without ``watch_jobs``.
     """
 
     def __init__(
@@ -171,6 +175,7 @@ class KubernetesProbe:
         timing: Timing,
         *,
         watch_runners: bool = False,
+        watch_jobs: bool = False,
     ) -> None:
         self._access = access
         self._transport = transport
@@ -179,8 +184,10 @@ class KubernetesProbe:
         self._watch = ListenerWatch(transport, clock, timing, access.controller_namespace)
         self._runners = RunnerReader(timing)
         self._job_pods = JobPodReader(access.runner_namespaces, timing)
-        self._runner_pods = RunnerWatch(transport, clock, access.runner_namespaces) if watch_runners else None
-        self._jobs = RunnerJobReader()
+        self.jobs = JobWatch(access, transport, clock, timing, self._skew) if watch_jobs else None
+        namespaces = access.runner_namespaces
+        self._runner_pods = RunnerWatch(transport, clock, namespaces, self.jobs) if watch_runners else None
+        self._runner_jobs = RunnerJobReader()
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None
         self._starts = ListenerStartReader(access.controller_namespace, timing)
         self._missing = MissingPods()
@@ -304,6 +311,8 @@ class KubernetesProbe:
                 found = await source.poll(reader, sets.items, self._cluster_now())
                 sets, gaps = replace(sets, items=found.sets), (*gaps, *found.gaps)
                 troubles = (*(troubles or ()), *found.troubles) if found.troubles else troubles
+        if self.jobs is not None and sets.items is not None:
+            self.jobs.poll(self._job_pods.stuck)
         return sets, troubles, gaps
 
     async def _running_jobs(
@@ -311,7 +320,7 @@ class KubernetesProbe:
     ) -> tuple[tuple[RunnerJobs, ...] | None, tuple[Gap, ...]]:
         if not proving:
             return None, ()
-        return await self._jobs.poll(reader, (await scale_sets).items or (), proving, now)
+        return await self._runner_jobs.poll(reader, (await scale_sets).items or (), proving, now)
 
     async def _gauges(
         self, reader: Reader, pods: tuple[ListenerPod, ...] | None, controllers: Sequence[Controller]
@@ -323,8 +332,12 @@ class KubernetesProbe:
 
     def _cluster_now(self) -> float:
         """Return the time by the clock that wrote the timestamps of the cluster's objects."""
+        return self._clock.now() - self._skew()
+
+    def _skew(self) -> float:
+        """Return our clock minus the cluster's, if that is large enough to be corrected."""
         skew = self._time.skew or 0.0
-        return self._clock.now() - (skew if abs(skew) >= TOLERATED else 0.0)
+        return skew if abs(skew) >= TOLERATED else 0.0
 
     async def offers_metrics(self, seen: ClusterObservation) -> bool:
         """Return whether one of the first running listeners exposes metrics, which ARC and our access must allow."""
@@ -345,6 +358,10 @@ class KubernetesProbe:
         reader = Reader(self._transport, self._clock, limit)
         return await runs_at_work(reader, self._access.runner_namespaces)
 
+    def started_runs(self) -> RunsAtWork:
+        """Return the runs that were seen to get a runner since the last call."""
+        return self.jobs.take_started() if self.jobs else {}
+
     async def trace(self, runner: str) -> RunnerTrace | None:
         """Return what the cluster still has of a runner; None if it has nothing.
 
@@ -363,6 +380,8 @@ class KubernetesProbe:
         await self._watch.close()
         if self._runner_pods is not None:
             await self._runner_pods.close()
+        if self.jobs is not None:
+            await self.jobs.close()
         if self._metrics is not None:
             await self._metrics.aclose()
         await self._transport.close()

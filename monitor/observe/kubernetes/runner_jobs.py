@@ -3,9 +3,8 @@
 ARC writes this into an EphemeralRunner's status once its runner has started the job (``jobId``, ``jobRepositoryName``,
 ``workflowRunId``). The cluster has no information on a job that is assigned to the scale set but has no runner yet.
 
-An EphemeralRunner has a job if and only if its status names one (ARC's ``EphemeralRunner.HasJob``: ``status.jobId``; up
-to 0.12 only ``status.jobRequestId``). The start time is not recorded, so a job counts as started no earlier than its
-runner was created, and no earlier than the last poll in which the runner had none.
+The status has no start time, so a job counts as started no earlier than its runner was created, and no earlier than the
+last poll in which the runner had none.
 """
 
 from collections.abc import Sequence
@@ -18,11 +17,6 @@ from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
 from monitor.system.log import clean
-
-
-def _busy(status: api_types.EphemeralRunnerStatus) -> bool:
-    return bool(status.job_id or status.job_request_id)
-
 
 PART = "runner_jobs"
 
@@ -39,7 +33,7 @@ class _Runner:
 
 def _runner(source: api_types.EphemeralRunner, _: float) -> _Runner:
     status = source.status or api_types.EphemeralRunnerStatus()
-    return _Runner(clean(source.metadata.name), decode.created(source.metadata), _busy(status))
+    return _Runner(clean(source.metadata.name), decode.created(source.metadata), status.has_job)
 
 
 RUNNERS = decode.decoder(api_types.EphemeralRunner, _runner)

@@ -4,7 +4,8 @@ Since Kubernetes 1.26, the component that ends a pod first sets the condition ``
 disruption conditions" in the Kubernetes docs). The kubelet sets none for a pod that exceeds its own limits.
 """
 
-from dataclasses import dataclass
+from sys import intern
+from typing import NamedTuple
 
 from monitor.model.kubernetes import RUNNER_CONTAINER
 from monitor.model.losses import LossCause
@@ -29,8 +30,7 @@ _DISRUPTIONS = {
 }
 
 
-@dataclass(frozen=True, slots=True)
-class RunnerPod:
+class RunnerPod(NamedTuple):
     """A runner's pod.
 
     Attributes:
@@ -41,6 +41,9 @@ class RunnerPod:
         ended: whether its runner has stopped. No kubelet reports that for a node that is gone.
         finished: whether it exited normally, and not because it was asked to stop.
         waiting: why its runner container does not run although its phase is Running; else None.
+        clean_exit: whether its runner has exited with 0; ``exited_at`` is when it exited, with any code.
+        scheduled_at: when it got its ``node``; ``container_at`` is when its runner container started.
+        silent_since: since when its node has not responded while the runner seems to run; else None.
     """
 
     namespace: str
@@ -53,6 +56,15 @@ class RunnerPod:
     ended: bool
     finished: bool
     waiting: Runner | None
+    uid: str
+    deleting: bool
+    clean_exit: bool
+    node: str
+    created_at: float | None
+    scheduled_at: float | None
+    container_at: float | None
+    exited_at: float | None
+    silent_since: float | None
 
 
 def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
@@ -66,10 +78,12 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     since = since or exited_at or now
     silent_node = cause is LossCause.NODE_GONE and decode.node_lost(status)
     clean_exit = exit_state is not None and exit_state.exit_code == 0
+    ran = state.running or exit_state
+    silent = state.running is not None and decode.node_lost(status)
     return RunnerPod(
-        namespace=metadata.namespace,
+        namespace=intern(metadata.namespace),
         name=clean(metadata.name),
-        scale_set=metadata.label(decode.SCALE_SET_LABEL),
+        scale_set=intern(metadata.label(decode.SCALE_SET_LABEL)),
         version=metadata.resource_version,
         started=state.running is not None or exit_state is not None or status.phase == "Failed",
         cause=cause,
@@ -78,7 +92,24 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
         finished=clean_exit and not 0 <= (exited_at or now) - since <= INTERRUPTED_WITHIN,
         waiting=pending_pod(source, now) if status.phase == "Running" and state.waiting is not None else None,
+        uid=metadata.uid,
+        deleting=metadata.deletion_timestamp is not None,
+        clean_exit=clean_exit,
+        node=clean((source.spec.node_name if source.spec else None) or ""),
+        created_at=epoch(metadata.creation_timestamp),
+        scheduled_at=_since(status, "PodScheduled", "True"),
+        container_at=epoch(ran.started_at) if ran else None,
+        exited_at=exited_at,
+        silent_since=_since(status, "Ready", "False") if silent else None,
     )
+
+
+def _since(status: api_types.PodStatus, kind: str, value: str) -> float | None:
+    """Return since when a pod's condition has had this value; None if it has another one."""
+    for condition in status.conditions or ():
+        if condition.type == kind and condition.status == value:
+            return epoch(condition.last_transition_time)
+    return None
 
 
 def _cause(

@@ -105,7 +105,7 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
         times = "once" if len(failures) == 1 else f"{len(failures)} times"
         detail = f": {made.message}" if made.message else ""
         return replace(made, phase="Pending", reason=POD_FAILED, message=f"pod failed {times}{detail}", crashed=True)
-    if not (status.job_id or status.job_request_id):
+    if not status.has_job:
         # Up to 0.11 the times are not recorded; ARC replaces failed pods at once there, and gives up after the sixth.
         failed = (api_types.epoch(str(at)) or created_at for at in failures.values())
         made = replace(made, steady_for=now - max((created_at, *(at + BACKOFF for at in failed))))

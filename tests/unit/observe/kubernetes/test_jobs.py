@@ -92,7 +92,7 @@ BEGUN = {"jobRepositoryName": "acme/web", "workflowRunId": 42}
     [
         ({"jobId": "8f2c", "jobRequestId": 7}, True),
         ({"jobRequestId": 7}, True),  # up to ARC 0.12
-        ({}, False),
+        ({}, True),  # up to ARC 0.12, when GitHub sends the request id 0
         ({"jobId": "8f2c", "phase": "Succeeded"}, False),
         ({"jobId": "8f2c", "phase": "Outdated"}, False),
     ],

@@ -1,0 +1,102 @@
+"""Remember when each pool had waiting jobs, to explain a job's queue time after it has ended.
+
+GitHub's ``created_at`` includes the time for which an approval or a concurrency group held a job. If a pool kept up for
+a while after a job was created, and the job did not start, then it was held and not queued.
+"""
+
+from collections import defaultdict, deque
+from typing import Final
+
+from monitor.model.fleet import Pool
+from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.job_log import JobRow
+from monitor.model.service import KEEPS_UP
+from monitor.model.status import Status
+from monitor.model.verdict import Health, Subject, SubjectKind
+from monitor.records.jobs import open_clusters
+
+UNNOTICED: Final = 60
+"""Seconds for which a job can wait without a poll showing it; at least four polls."""
+
+_MOST_PERIODS = 50
+
+
+class _Periods:
+    """The newest periods in which something was the case, or may have been: the time before the first call is one."""
+
+    def __init__(self) -> None:
+        self._periods = deque[tuple[float, float]](maxlen=_MOST_PERIODS)
+
+    def add(self, since: float, until: float, slack: float) -> None:
+        while self._periods and self._periods[-1][1] + slack >= since:
+            since = min(since, self._periods.pop()[0])
+        self._periods.append((since, until))
+
+    def start_of(self, at: float, slack: float) -> float | None:
+        """Return the start of the period that includes a time, give or take ``slack``; None if there is none."""
+        return next((since for since, until in self._periods if since - slack <= at <= until + slack), None)
+
+    def forgotten(self, at: float) -> bool:
+        return not self._periods or at < self._periods[0][0]
+
+
+class PoolWaits:
+    """For each pool, when its jobs may have waited, and when it was at ``maxRunners``."""
+
+    def __init__(self) -> None:
+        self._behind: dict[str, _Periods] = defaultdict(_Periods)
+        self._full: dict[str, _Periods] = defaultdict(_Periods)
+        self._at = 0.0
+        self._poll = 0.0
+
+    def update(self, status: Status) -> None:
+        """Add a cycle."""
+        now, self._poll = status.at, status.fleet.timing.poll
+        for name, pool in status.fleet.pools.items():
+            # Nothing is known of the time before the first cycle, or of a pause between two.
+            if name not in self._behind or now - self._at > self._slack:
+                self._behind[name].add(self._at if name in self._behind else 0.0, now, self._slack)
+            flows = [status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in pool.members]
+            waited = max((flow.backlog.waited for flow in flows if flow.backlog), default=0.0)
+            if waited >= self._poll or not _keeps_up(status, pool):
+                self._behind[name].add(now - waited, now, self._slack)
+            if any(flow.demand is not None and flow.demand.full and flow.demand.wanted for flow in flows):
+                self._full[name].add(now, now, self._poll)
+        self._at = now
+
+    @property
+    def _slack(self) -> float:
+        return max(UNNOTICED, 4 * self._poll)
+
+    def at_limit(self, row: JobRow) -> bool:
+        """Return whether a row's pool was at ``maxRunners`` when its runner was created."""
+        full = self._full.get(row.pool)
+        return full is not None and row.runner_at is not None and full.start_of(row.runner_at, self._poll) is not None
+
+    def queued_after(self, row: JobRow) -> int:
+        """Return a time before which a row's job was not yet waiting for a runner; 0 if there is no telling."""
+        behind = self._behind.get(row.pool)
+        if behind is None or row.started_at is None or behind.forgotten(row.started_at):
+            return 0
+        # A runner that took its job as soon as it was up may have been awaited ever since it was created.
+        cold = row.container_at is None or row.started_at - row.container_at < self._slack
+        at = min(row.started_at, row.runner_at or 0) if cold else row.started_at
+        since = behind.start_of(at, self._slack)
+        return max(0, int(min(at, at if since is None else since) - self._slack))
+
+
+def _keeps_up(status: Status, pool: Pool) -> bool:
+    """Return whether nothing is known that could delay a job of the pool."""
+    assessment = status.assessment
+    opened = open_clusters(assessment, pool, status.pools.get(pool.name))
+    members = [member.name for member in pool.members if member.cluster in opened]
+    if not members or any(assessment.flows.get(name, UNKNOWN_FLOW).service not in KEEPS_UP for name in members):
+        return False
+    record = status.records.of(pool.name)
+    if record.held_up or record.stranded or any(assessment.flows[name].queued for name in members):
+        return False
+    # A closed gate or a problem at GitHub delays jobs before any cluster sees them.
+    subjects = [Subject(SubjectKind.POOL, pool.name), Subject(SubjectKind.GITHUB, pool.connection)]
+    subjects += [Subject(SubjectKind.MEMBER, name) for name in members]
+    verdicts = (assessment.verdicts.get(subject) for subject in subjects)
+    return all(verdict is None or verdict.seen is Health.HEALTHY for verdict in verdicts)
