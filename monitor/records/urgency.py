@@ -8,8 +8,9 @@ from monitor.model.fleet import Mode
 from monitor.model.records import UnfinishedJob
 from monitor.model.service import Service
 from monitor.model.status import Status
+from monitor.model.switch import SwitchKind
 from monitor.model.text import is_command, listed, one_line, quoted
-from monitor.model.verdict import Health, Severity
+from monitor.model.verdict import Decision, Health, Severity
 from monitor.records.alert_names import NOT_NEEDED, severity_of
 from monitor.records.causes import Harm
 from monitor.records.wording import kind_name, opening_step
@@ -35,9 +36,23 @@ def _blocked_or_broken(status: Status, harm: Harm) -> bool:
     decision, finding = status.decisions.get(harm.pool.name), harm.finding
     if decision is not None and decision.needs_operator and NOT_NEEDED.isdisjoint(one.code for one in decision.blocks):
         return True
+    if decision is not None and _kept_closed(status, decision):
+        return True
     verdict = status.assessment.verdicts.get(finding.subject) if finding else None
     confirmed = verdict is not None and verdict.health is not Health.HEALTHY
     return finding is not None and confirmed and severity_of(finding, status) is Severity.PAGE
+
+
+def _kept_closed(status: Status, decision: Decision) -> bool:
+    """Return whether jobs wait for a member that an outage closed, and that the daemon may not reopen.
+
+    That is worth a page even if the open members are only full. A drained member was closed on purpose.
+    """
+    state = status.pools.get(decision.pool)
+    if not decision.unused or state is None:
+        return False
+    fence = state.fence(decision.unused)
+    return decision.unused in state.shed or (fence is not None and fence.kind is SwitchKind.FAILOVER)
 
 
 def next_step(status: Status, harms: Sequence[Harm]) -> str:
