@@ -14,7 +14,15 @@ import structlog
 
 from monitor.act.gate_writer import Guard
 from monitor.decide.rescue_rules import IN_PROGRESS, NEWER_RUN
-from monitor.decide.rescue_steps import Write, after_write, before_write, job_to_rerun, next_step, not_cancelled
+from monitor.decide.rescue_steps import (
+    Write,
+    after_giving_up,
+    after_write,
+    before_write,
+    job_to_rerun,
+    next_step,
+    not_cancelled,
+)
 from monitor.model.errors import Conflict, MonitorError, Transient
 from monitor.model.ports import Clock, Jobs, Store
 from monitor.model.request import Request, RequestState
@@ -40,6 +48,9 @@ _REPORTED = "reported"
 
 _CONTINUES = "continues"
 """Argument of a request that follows the runs of an operator's answered one; its value is the id of that request."""
+
+_GIVEN_UP = "given_up"
+"""Argument of a request that only watches a run; its value is the id of the request that gave the run up."""
 
 Objection = Callable[[RescuedRun], str]
 """Returns why a run must not be cancelled now; empty if it may."""
@@ -68,7 +79,8 @@ class Rescue:
         """Return the request with these runs; nothing is sent yet. Raises Transient if the store can't be written."""
         names, now = ", ".join(map(str, runs)), self._clock.now()
         automatic = AUTOMATIC in request.arguments
-        jobs = "jobs that lost their runner" if all(run.lost for run in runs) else "stranded jobs"
+        lost = all(run.lost or (run.jobs and set(run.jobs) <= set(run.repeated)) for run in runs)
+        jobs = "jobs that lost their runner" if lost else "stranded jobs"
         text = f"Re-running {jobs} in {names}." if automatic else f"{request.by} requested a re-run of {names}."
         await self._record(request, runs, "rescue begun", text)
         begun = replace(request, arguments={**request.arguments, "began": str(now)})
@@ -78,16 +90,20 @@ class Rescue:
         """Return the rescues in progress. Raises Transient if the store can't be read."""
         return list(filter(is_rescue, await self._store.open_requests()))
 
-    async def go_on(self, request: Request, objection: Objection = lambda _: "") -> Request:
+    async def go_on(self, request: Request, objection: Objection = lambda _: "", *, held: bool = False) -> Request:
         """Advance a few runs; answer the request once no re-run is pending.
 
-        A run that was cancelled is re-run despite an objection. Raises Transient if the store can't be written.
+        A run that was cancelled is re-run despite an objection. While the request is ``held``, no further run is
+        cancelled. Raises Transient if the store can't be written.
         """
         before = runs_of(request)
+        if _GIVEN_UP in request.arguments:
+            return await self._watch_given_up(request, before[0])
         age = self._clock.now() - float(request.arguments["began"])
         runs = [_unless_given_up(run, objection, late=age > TIME_LIMIT, expired=age > self._max_age) for run in before]
         if await self._may_send():
-            await self._advance(request, runs, objection)
+            await self._advance(request, runs, objection, held=held)
+        runs = [await self._track_given_up(request, run) if run.given_up else run for run in runs]
         if _all_sent(runs) and not _all_sent(before):
             self.ended += 1
         request = with_runs(request, runs)
@@ -104,6 +120,27 @@ class Rescue:
         await self._record(request, runs, "rescue ended", _report(runs))
         self.ended += 1
         return self._answered(request, runs)
+
+    async def _track_given_up(self, request: Request, run: RescuedRun) -> RescuedRun:
+        """Hand a run that was given up to a request of its own, so that an operator can dismiss just that run."""
+        name, arguments = f"given-up-{run.id}-{run.attempt}", {**request.arguments, _GIVEN_UP: request.id}
+        # It is no further try, so it does not count as examined.
+        own = with_runs(replace(request, id=name, arguments=arguments), [replace(run, examined=False)])
+        with suppress(Conflict):  # it was stored before a crash
+            await self._store.submit(replace(own, answer=f"{run}: {run.progress}"))
+        return replace(run, given_up=False)
+
+    async def _watch_given_up(self, request: Request, run: RescuedRun) -> Request:
+        """End the request of a run that was given up once someone has re-run it. Nothing is sent for it."""
+        if self._read_after.get((request.id, run.id), 0.0) > self._clock.now():
+            return request
+        self._read_after[request.id, run.id] = self._clock.now() + LONGEST_PAUSE
+        try:
+            found = await self._jobs.run(run.connection, run.repository, run.id, cached=True)
+        except MonitorError:
+            return request
+        after = after_giving_up(run, found)
+        return request if after.given_up else await self._end(with_runs(request, [after]), [after])
 
     async def _hand_over(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
         """Answer an operator, who should not wait for runners to start. A new request follows the runs from here."""
@@ -123,11 +160,12 @@ class Rescue:
         switch = request.arguments.get(AUTOMATIC, "")
         await self._store.record(HistoryEntry(self._clock.now(), pools, what, text, switch, request.by))
 
-    async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection) -> None:
+    async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection, *, held: bool) -> None:
         """Change ``runs`` in place. New runs get separate turns, so a failing run does not hold up the others."""
-        new = self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]
+        new = [] if held else self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]
         # A second request could repeat a write that GitHub has not answered and still carries out.
-        taken = {(owed.run.key, owed.run.attempt) for owed in owed_runs(await self.open_requests() if new else ())}
+        owed = (debt.run for debt in owed_runs(await self.open_requests() if new else ()))
+        taken = {(run.key, run.attempt) for run in owed if not run.given_up}
         for index in new:
             if (runs[index].key, runs[index].attempt) in taken:
                 runs[index] = not_cancelled(runs[index], IN_PROGRESS)
@@ -174,7 +212,7 @@ class Rescue:
                 newer = await self._jobs.newer_run(run.connection, run.repository, run.id, tag=run.tag)
                 if newer not in {NewerRun.NONE, NewerRun.MAY_WAIT}:
                     run = replace(run, superseded=newer is not NewerRun.MAY_SUPERSEDE)
-                    step = run.closed(f"Not re-run because {NEWER_RUN[newer]}.")
+                    step = run.closed(f"Not re-run because {NEWER_RUN[newer]}.").abandoned()
         except MonitorError as error:
             step = _unread(run, error)
         if not isinstance(step, Write):
@@ -213,7 +251,7 @@ def _unless_given_up(run: RescuedRun, objection: Objection, *, late: bool, expir
     if run.over:
         return run
     if run.sent:
-        return run.left("No re-run started within automation.rescue_max_age.") if expired else run
+        return run.left("No re-run started within automation.rescue_max_age.").abandoned() if expired else run
     if why := objection(run):
         return not_cancelled(run, why)
     return run.left("Timed out before its turn.") if late else run
@@ -231,4 +269,4 @@ def _all_sent(runs: Sequence[RescuedRun]) -> bool:
 
 
 def _report(runs: Sequence[RescuedRun]) -> str:
-    return "\n".join(f"{run}: {run.progress}" for run in runs)
+    return "\n".join(f"{run}: {run.progress} {run.side_effects}".rstrip() for run in runs)

@@ -15,18 +15,18 @@ from monitor.act.stranded_search import Found, StrandedJobSearch
 from monitor.decide.lost_jobs import reruns_lost_jobs
 from monitor.decide.manual import members_named, refuse_stopped
 from monitor.decide.rescue import RunDecision
-from monitor.decide.rescue_rules import IN_PROGRESS
+from monitor.decide.rescue_rules import BY_OPERATOR, IN_PROGRESS, blocks
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
 from monitor.model.member_name import MemberName
 from monitor.model.ports import Clock
 from monitor.model.request import Request, RequestState
-from monitor.model.rescue import AUTOMATIC, OwedRun, RescuedRun, is_rescue, owed_runs
+from monitor.model.rescue import AUTOMATIC, OwedRun, RescuedRun, is_rescue, owed_runs, runs_of
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
-from monitor.model.text import count
-from monitor.model.verdict import Assessment
+from monitor.model.text import count, inline, name_list, quoted
+from monitor.model.verdict import Assessment, BlockCode
 
 INITIAL_WAIT = 1.0
 """Seconds that the cycle which starts a search waits for it, as most searches are quick."""
@@ -59,9 +59,13 @@ class Stranded:
             MonitorError: no repository can be read.
         """
         if is_rescue(request) and AUTOMATIC in request.arguments:
-            return await self._rescue.go_on(request, lambda run: self._objection(run, situation))
+            held = any(self._held(run, situation, assessment) for run in runs_of(request) if not run.over)
+            return await self._rescue.go_on(request, lambda run: self._objection(run, situation, assessment), held=held)
         if is_rescue(request):
             return await self._rescue.go_on(request)
+        if request.arguments.get("rescue") == "true" and not self._settings.on_command:
+            why = "--rescue may not re-run anything, because automation.rescue_repositories is an empty list."
+            raise Refused("not-allowed", f"{why} Add repositories to it, or remove the key to allow all.")
         members = members_named(self._fleet, request.target) if request.target else self._fleet.members
         search = self._searches.get(request.id)
         if search is None:
@@ -85,22 +89,29 @@ class Stranded:
             raise Refused("nothing-to-do", _why_none(found))
         return await self._rescue.begin(request, [run.rescue for run in chosen])
 
-    def _objection(self, run: RescuedRun, situation: Situation) -> str:
+    def _objection(self, run: RescuedRun, situation: Situation, assessment: Assessment) -> str:
         """Return why the daemon must no longer cancel or re-run a run by itself."""
         for name, cluster in map(MemberName.parse, run.members):
             pool, state = self._fleet.pools.get(name), situation.pools.get(name)
             if pool is None or not (reruns_lost_jobs(pool, self._settings) if run.lost else pool.policy.rescues):
                 return f"automatic re-runs are off for {name}"
-            if situation.pause(name, self._clock.now()):
+            if any(block.code is BlockCode.PAUSED for block in blocks(self._fleet, [name], assessment, situation)):
                 return f"{name} is paused"
             if state is not None and cluster in state.open and not run.lost:
                 return f"{name} is open in {cluster} again"
         return ""
 
+    def _held(self, run: RescuedRun, situation: Situation, assessment: Assessment) -> bool:
+        """Return whether the guard delays the cancellation of a run. One with lost jobs has ended already."""
+        pools = [name for name in run.pools if name in self._fleet.pools]
+        if run.sent or run.lost or not pools:
+            return False
+        return any(block.code not in BY_OPERATOR for block in blocks(self._fleet, pools, assessment, situation))
+
 
 def _without_owed(found: Found, owed: Sequence[OwedRun]) -> Found:
     """Return the result of a search, in which no run that is being re-run can be rescued again."""
-    taken = {(debt.run.key, debt.run.attempt) for debt in owed}
+    taken = {(debt.run.key, debt.run.attempt) for debt in owed if not debt.run.given_up}
     runs = (
         replace(run, on_request=False, jobs=tuple(replace(job, rescue=False, obstacle=IN_PROGRESS) for job in run.jobs))
         if run.on_request and (run.rescue.key, run.rescue.attempt) in taken
@@ -125,9 +136,14 @@ def _listed(request: Request, found: Found, owed: Sequence[OwedRun]) -> Request:
         "jobs": json.dumps([_plain(job) for job in named]),
         "sources": json.dumps({"asked": found.asked, "not_known": unknown}),
     }
-    debts = [f"{debt.run} is owed a re-run (request {debt.request}). {debt.run.progress}" for debt in owed]
+    debts = [line for debt in owed for line in _debt_lines(debt)]
     text = "\n".join([*(lines or ["No stranded jobs found."]), *debts, *sources])
     return replace(request, state=RequestState.DONE, code="ok", answer=text, arguments={**request.arguments, **data})
+
+
+def _debt_lines(debt: OwedRun) -> list[str]:
+    line = f"{debt.run} is owed a re-run (request {debt.request}). {debt.run.progress}"
+    return [line, f"  To dismiss it: arc-monitor deny {quoted(debt.request)}"] if debt.run.given_up else [line]
 
 
 def _queued(found: Found) -> str:
@@ -158,18 +174,23 @@ def _plan(found: Found, chosen: Sequence[RunDecision]) -> str:
     """Describe for each run why it would or would not be rescued, and the requests that would be sent."""
     lines = ["--rescue would send:" if chosen else "--rescue would not re-run any jobs."]
     for run in chosen:
-        why = (
-            "is cancelled and not re-run. A newer run has superseded it and is waiting for it."
-            if run.rescue.superseded
-            else "is re-run. Its event is allowed, no other job is active, no newer run replaces it, and an open"
-            " cluster can run its jobs."
-        )
-        lines += [f"  {run.rescue} {why}", *(f"    POST {path}" for path in _calls(run))]
+        lines += [f"  {run.rescue} {_why_chosen(run.rescue)}", *(f"    POST {path}" for path in _calls(run))]
     for run in found.runs:
         if run not in chosen:
             why = next(filter(None, (job.obstacle for job in run.jobs)), "automation.rescue_max_runs is reached")
             lines.append(f"  {run.rescue} is not touched because {why}.")
     return "\n".join(lines)
+
+
+def _why_chosen(run: RescuedRun) -> str:
+    if run.superseded:
+        return "is cancelled and not re-run. A newer run has superseded it and is waiting for it."
+    checks = "no newer run replaces it, and an open cluster can run its jobs."
+    if not run.repeatable:
+        return f"is re-run. Its event is allowed, no other job is active, {checks}"
+    why = f"is re-run with any failed jobs. Its workflow is repeatable, its event is allowed, {checks}"
+    running = name_list([inline(name) for name in run.interrupted])
+    return f"{why} That interrupts {count(len(run.interrupted), 'running job')} ({running})." if running else why
 
 
 def _calls(decision: RunDecision) -> list[str]:

@@ -12,8 +12,8 @@ import structlog
 
 from monitor.act.pool_usage import PoolUsage
 from monitor.assess.stranding import StrandingState
-from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, with_runs_at_work
-from monitor.decide.rescue_rules import Routing
+from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, failed_since_lost, with_runs_at_work
+from monitor.decide.rescue_rules import Routing, needs_runs_on
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.errors import MonitorError
@@ -204,10 +204,14 @@ class StrandedJobSearch:
         """
         connection, names = members[0].gate.connection, {member.name for member in members}
         repositories, skipped = query.repositories[:MOST_REPOSITORIES], query.repositories[MOST_REPOSITORIES:]
-        seen = await self._jobs.search(connection, replace(query, repositories=repositories))
+        seen = await self._jobs.search(
+            connection, replace(query, repositories=repositories, timed=self._settings.repeats)
+        )
         known = frozenset[int]().union(*(self.usage.stranded.get(name, ()) for name in names))
         owed = [one for run in seen.runs for one in past.owed(run, self._fleet)]
-        judged = [one for one in (*owed, *evidence.judge(connection, seen.runs, known)) if one.member.name in names]
+        lost = failed_since_lost(seen.runs, evidence, self._settings)
+        found = (*owed, *lost, *evidence.judge(connection, seen.runs, known))
+        judged = [one for one in found if one.member.name in names]
         if any(one.stranding.state in LISTED and one.job.status == "queued" and not one.run.running for one in judged):
             judged = with_runs_at_work(judged, await self._runs_at_work(members, evidence), known)
         stranded = {one.job.id for one in judged if one.stranding.state in LISTED}
@@ -233,7 +237,8 @@ class StrandedJobSearch:
             ),
             *([coverage.gap] if coverage.gap else []),
         ]
-        runs = {one.run.key: one.run for one in judged if one.stranding.state in LISTED}
+        listed = (one for one in judged if one.stranding.state in LISTED)
+        runs = {one.run.key: one.run for one in listed if needs_runs_on(one, self._settings)}
         routing = Routing(self.usage.groups.get(connection, {}), await self._jobs.runs_on(connection, [*runs.values()]))
         return Found(
             runs=tuple(decide_runs(judged, evidence, self._settings, past, routing)),

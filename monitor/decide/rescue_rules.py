@@ -1,18 +1,21 @@
 """Conditions that a run must meet before it is cancelled or re-run. Each check returns the reason if it fails.
 
-A re-run must have the same result as if the job had simply started late. The reasons are clauses that follow "because".
+A re-run must have the same result as if the job had simply started late, unless its workflow is repeatable. The
+reasons are clauses that follow "because".
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from monitor.decide.guard import Change, guard
+from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
-from monitor.model.fleet import GateStrategy, Member
+from monitor.model.fleet import Fleet, GateStrategy, Member
 from monitor.model.github import Job, RunnerGroup, Visibility, folded
-from monitor.model.runs import DEFAULT_EVENTS, NewerRun, RunJobs, RunsOn, event_risk
+from monitor.model.runs import DEFAULT_EVENTS, NewerRun, RunJobs, RunsOn, event_risk, matrix_of
 from monitor.model.settings import RescueSettings
-from monitor.model.text import count, listed
-from monitor.model.verdict import GateState
+from monitor.model.text import count, inline, listed, name_list
+from monitor.model.verdict import Assessment, Block, BlockCode, GateState
 
 NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
 IN_PROGRESS = "arc-monitor is already re-running it"
@@ -23,6 +26,9 @@ NEWER_RUN = {
     NewerRun.MAY_SUPERSEDE: "a newer run may have replaced it, and a re-run could undo that one",
     NewerRun.MAY_WAIT: "a newer run may be waiting for its concurrency group, and would then run before it",
 }
+
+BY_OPERATOR = frozenset({BlockCode.KILL_SWITCH, BlockCode.MODE_OBSERVE, BlockCode.PAUSED})
+"""Blocks of the guard that last until an operator ends them. The others only delay a re-run."""
 
 _HELD = frozenset({"waiting", "pending", "requested"})
 
@@ -40,6 +46,11 @@ class Routing:
     runs_on: Mapping[int, RunsOn] = field(default_factory=dict)
 
 
+def blocks(fleet: Fleet, pools: Iterable[str], assessment: Assessment, situation: Situation) -> tuple[Block, ...]:
+    """Return what the guard of every automatic change has against cancelling a run of these pools now."""
+    return guard(Change(fleet, tuple(pools), assessment, situation, assessment.at, reruns=True))
+
+
 def unsafe_event(run: RunJobs, settings: RescueSettings) -> str:
     """Check that the run is for a pull request, a branch, a schedule, or an event that the settings add."""
     return "" if run.event in DEFAULT_EVENTS or run.event in settings.events else event_risk(run.event)
@@ -54,9 +65,14 @@ def excluded(run: RunJobs, settings: RescueSettings) -> str:
     return ""
 
 
-def held_job(run: RunJobs) -> str:
+def held_job(run: RunJobs, *, repeatable: bool = False) -> str:
     """Check that no job waits for an approval or a concurrency group; a cancellation would end that job too."""
-    if not run.conclusion and any(job.status in _HELD for job in run.jobs):
+    held = [job for job in run.jobs if job.status in _HELD]
+    if repeatable:
+        # A job that ``max-parallel`` holds back looks like one that waits for a concurrency group.
+        begun = {matrix_of(job) for job in run.jobs if job.status not in _HELD}
+        held = [job for job in held if job.status == "waiting" or matrix_of(job) not in begun]
+    if held and not run.conclusion:
         return "cancelling the run would also end a job that is waiting for an approval or a concurrency group"
     return ""
 
@@ -68,6 +84,12 @@ def active_job(run: RunJobs, stranded: Collection[Job]) -> str:
     if not run.conclusion and any(job.status == "queued" and job not in stranded for job in run.jobs):
         return "another job in the run may be about to start"
     return ""
+
+
+def waits_for(jobs: Sequence[Job], what: str) -> str:
+    """Return that a run waits for these jobs; ``what`` describes them, such as ``still running``."""
+    names = name_list([inline(job.name) for job in jobs])
+    return f"its run is waiting for {count(len(jobs), 'job that is', 'jobs that are')} {what} ({names})"
 
 
 def repeats_job(run: RunJobs, stranded: Collection[Job]) -> str:
@@ -88,6 +110,23 @@ def misfit(one: Judged, evidence: StrandingEvidence, routing: Routing) -> str:
     """Check that an open member fits this job."""
     reasons = [_refusal(one, other, evidence, routing) for other in evidence.replacements(one.member)]
     return "" if "" in reasons else next(iter(reasons), "no other cluster can run it")
+
+
+def may_read_output(one: Judged, evidence: StrandingEvidence, routing: Routing) -> bool:
+    """Return whether a job may have got its label from an earlier job, which only a re-run of all jobs runs again."""
+    if one.member.gate.strategy is not GateStrategy.RUNS_ON_VARIABLE or not one.job.begun:
+        return False
+    runs_on = routing.runs_on.get(one.job.id)
+    literal = runs_on is not None and not runs_on.computed
+    by_name = one.member.scale_set.casefold() in folded(one.job.labels)
+    return by_name and not literal and not _follows_variable(one, runs_on, evidence)
+
+
+def needs_runs_on(one: Judged, settings: RescueSettings) -> bool:
+    """Return whether a job's workflow file, which may be a stranger's, decides on its re-run or its command."""
+    if one.member.gate.strategy is GateStrategy.RUNS_ON_VARIABLE and one.job.begun:
+        return True
+    return not (unsafe_event(one.run, settings) or excluded(one.run, settings))
 
 
 def _refusal(one: Judged, other: Member, evidence: StrandingEvidence, routing: Routing) -> str:

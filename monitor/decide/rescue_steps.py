@@ -12,6 +12,7 @@ from monitor.model.errors import MonitorError, Transient
 from monitor.model.github import Job
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.runs import RunJobs, never_ran
+from monitor.model.signal import not_before
 from monitor.model.text import full_stop
 
 FIRST_WAIT = 90.0
@@ -46,9 +47,20 @@ def next_step(run: RescuedRun, found: RunJobs, objection: str, now: float) -> Re
         return _after_end(run, found, now)
     if now < run.retry_at or run.stage is RescueStage.RERUNNING:
         return run
-    if any(job.started_at is not None for job in _stranded(run, found)):
+    # A cancellation that is still to come would interrupt other jobs of a repeatable run, so that is followed further.
+    if _has_started(run, found) and not run.repeatable:
         return run.closed("Not re-run because its job started before the cancellation took effect.")
     return run if objection or _changed(run, found) else Write.CANCEL
+
+
+def after_giving_up(run: RescuedRun, found: RunJobs) -> RescuedRun:
+    """Return a run that was given up; it is no longer once someone has re-run it, or it has ended by itself."""
+    if found.attempt > max(run.attempt, 1):
+        again = _in_new_attempt(replace(run, error=""), found)
+        return replace(again, given_up=False) if again.over else run
+    if found.conclusion and not found.cut_short and _has_started(run, found):
+        return replace(run, given_up=False).closed(f"It finished on its own ({found.conclusion}).")
+    return run
 
 
 def not_cancelled(run: RescuedRun, why: str) -> RescuedRun:
@@ -61,7 +73,7 @@ def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> R
     stage = RescueStage.CANCELLING if write is Write.CANCEL else RescueStage.RERUNNING
     writes = 1 + (0 if stage is RescueStage.RERUNNING and run.stage is not stage else run.writes)
     return replace(
-        run,
+        _with_side_effects(run, write, found),
         stage=stage,
         attempt=found.attempt,
         sent=True,
@@ -70,6 +82,25 @@ def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> R
         writes=writes,
         retry_at=now + min(FIRST_WAIT * writes, LONGEST_WAIT),
     )
+
+
+def _with_side_effects(run: RescuedRun, write: Write, found: RunJobs) -> RescuedRun:
+    """Return the run with the names of the started jobs that a request interrupts or repeats."""
+    if run.singly:
+        return replace(run, interrupted=(), repeated=run.tried if run.lost else ())
+    if write is Write.CANCEL:
+        running = (job.name for job in found.jobs if job.status == "in_progress" and job.name not in run.repeated)
+        return replace(run, interrupted=tuple(running))
+    # Jobs may have ended or started between the request to cancel and its effect.
+    again = [job for job in found.failed_besides(()) if job.started_at is not None]
+    cut_off = (job for job in again if run.repeatable and run.since and _cancelled_since(job, run.since))
+    interrupted = tuple(job.name for job in cut_off if job.name not in run.repeated)
+    repeated = tuple(job.name for job in again if job.name not in interrupted)
+    return replace(run, interrupted=interrupted, repeated=repeated)
+
+
+def _cancelled_since(job: Job, since: float) -> bool:
+    return job.conclusion == "cancelled" and not_before(job.completed_at or since, since)
 
 
 def after_write(run: RescuedRun, error: MonitorError | None, now: float) -> RescuedRun:
@@ -95,6 +126,11 @@ def _stranded(run: RescuedRun, found: RunJobs) -> list[Job]:
     return [job for job in found.jobs if (job.name in run.jobs if run.jobs else job.started_at is None)]
 
 
+def _has_started(run: RescuedRun, found: RunJobs) -> bool:
+    """Return whether a job that was waiting for a runner has got one."""
+    return any(job.started_at is not None and job.name not in run.repeated for job in _stranded(run, found))
+
+
 def _changed(run: RescuedRun, found: RunJobs) -> str:
     """Return how a run has changed since its jobs were found to be stranded; empty if it has not."""
     if run.attempt and found.attempt != run.attempt:
@@ -104,8 +140,11 @@ def _changed(run: RescuedRun, found: RunJobs) -> str:
     if run.lost:
         return "" if found.conclusion else "it has already been re-run"
     stranded = _stranded(run, found)
-    if any(job.started_at is not None for job in stranded) or found.other_job_failed(stranded) != run.singly:
+    if _has_started(run, found) or (not run.repeatable and found.other_job_failed(stranded) != run.singly):
         return "one of its jobs has started"
+    if run.repeatable:
+        survived = stranded and all(job.conclusion == "success" for job in stranded)
+        return "its jobs have succeeded after all" if survived else held_job(found, repeatable=True)
     return active_job(found, stranded) or held_job(found)
 
 
@@ -127,12 +166,14 @@ def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Writ
     if run.lost:
         return Write.RERUN
     stranded = _stranded(run, found)
-    started = any(job.started_at is not None for job in stranded)
+    started = _has_started(run, found)
     if found.conclusion == "success" or (started and not found.cut_short):
         return run.closed(f"Not re-run because it finished on its own ({found.conclusion}).")
+    if run.repeatable:
+        return Write.RERUN
     if started or not stranded or (run.since and any((job.started_at or 0.0) >= run.since for job in found.jobs)):
         why = "Not re-run because a job started during the cancellation. Check what that job has done."
-        return replace(run, ended=True).left(why)
+        return replace(run, ended=True).left(why).abandoned()
     return Write.RERUN
 
 
@@ -141,6 +182,8 @@ def _in_new_attempt(run: RescuedRun, found: RunJobs) -> RescuedRun:
     jobs = [job for job in found.jobs if job.name in run.jobs or job.created_at >= run.since]
     if run.lost:  # the list of jobs may lag, and still show the attempt that had started
         jobs = [job for job in jobs if job.completed_at is None or job.completed_at > run.since]
+    if run.repeatable:  # likewise
+        jobs = [job for job in jobs if job.started_at is None or job.started_at > run.since]
     if found.conclusion == "success" or any(job.started_at is not None for job in jobs):
         return run.closed("Re-run started.", RescueStage.RESCUED)
     if any(job.status == "waiting" for job in jobs):

@@ -97,7 +97,7 @@ def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float |
     last, timing = intent.stranded, evidence.fleet.timing
     if last is None and searched_at is None:
         return True
-    waits = last is not None and any(job.automatic for job in last.standing)
+    waits = last is not None and any(job.automatic or job.deferred for job in last.standing)
     longest = timing.poll if waits else min(LONGEST_INTERVAL, evidence.fleet.thresholds.queue_age)
     interval = min(max((evidence.now - closed_at(intent, evidence)) / 20, 2 * timing.cycle), longest)
     return evidence.now >= max(searched_at or 0.0, last.at if last else 0.0) + interval

@@ -18,7 +18,7 @@ from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member
 from monitor.model.flow import UNKNOWN_FLOW, Demand
 from monitor.model.github import Job, JobRouting
-from monitor.model.runs import RunJobs
+from monitor.model.runs import RunJobs, matrix_of
 from monitor.model.service import Service
 from monitor.model.switch import Intent, StepAction, SwitchKind
 from monitor.model.verdict import Assessment, GateState, Health
@@ -114,6 +114,17 @@ class StrandingEvidence:
         """Return the other open members of the pool that can run jobs."""
         places = self.fleet.pools[member.pool].places
         return [other for other in places if other.name != member.name and self._runs_jobs(other)]
+
+    def has_no_runners(self, connection: str, job: Job) -> bool:
+        """Return whether a queued job is for the fleet, and every member that fits it is closed or has failed."""
+        pools = [pool for pool in self.fleet.pools.values() if pool.connection == connection]
+        fit = JobRouting.of(pools, self.assessment.labels).candidates(job.labels).fit
+        members = [member for pool in pools for member in pool.members if member.scale_set in fit]
+        return bool(members) and not any(self.serves(member) and not self.failed(member) for member in members)
+
+    def full(self, member: Member) -> bool:
+        """Return whether jobs wait for a member because all its runners are busy."""
+        return self.assessment.flows.get(member.name, UNKNOWN_FLOW).service is Service.FULL
 
     def closed(self, member: Member) -> bool:
         """Return whether the member's gate is closed, so that a re-run can't be assigned to it again."""
@@ -248,9 +259,12 @@ def _queued_at(job: Job, run: RunJobs) -> float:
     """Return since when a job can have a runner.
 
     GitHub does not report this. An approval changes the run, so the run's last change counts unless a job explains it.
-    Until its first job started, the whole run may have waited for its concurrency group.
+    Until its first job started, the whole run may have waited for its concurrency group. With ``max-parallel``, the
+    job may have waited for another one of its matrix to end.
     """
     changes = (at for other in run.jobs for at in (other.created_at, other.started_at, other.completed_at) if at)
     explained = any(abs(job.run_changed_at - at) <= _SAME_MOMENT for at in changes)
     first_start = min((other.started_at for other in run.jobs if other.started_at is not None), default=0.0)
-    return max(job.created_at, first_start if explained else job.run_changed_at)
+    ended = (other for other in run.jobs if other.started_at is not None and other.completed_at is not None)
+    turn = max((other.completed_at or 0.0 for other in ended if matrix_of(other) == matrix_of(job)), default=0.0)
+    return max(job.created_at, turn, first_start if explained else job.run_changed_at)

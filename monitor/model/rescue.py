@@ -11,6 +11,7 @@ from monitor.model.github import Run
 from monitor.model.member_name import pool_of
 from monitor.model.request import Request, RequestState
 from monitor.model.switch import cancel_line, free_line, view_line
+from monitor.model.text import count, inline, name_list
 
 AUTOMATIC = "automatic"
 """Argument of a request that the daemon made itself; its value is the id of the switch, if there is one."""
@@ -50,6 +51,10 @@ class RescuedRun:
         accepted: whether GitHub has accepted the last one.
         error: GitHub's response to the last request that failed.
         lost: whether ``jobs`` had started and then lost their runners. Such a run has ended, and is never cancelled.
+        repeatable: whether its running jobs may be interrupted, and its failed ones repeated.
+        interrupted: names of the jobs that were running when it was cancelled.
+        repeated: names of the other jobs that had started and run again: they had failed, or lost their runner.
+        given_up: whether it was cancelled and then left without a re-run. It is watched until someone re-runs it.
     """
 
     connection: str
@@ -73,6 +78,10 @@ class RescuedRun:
     accepted: bool = False
     error: str = ""
     lost: bool = False
+    repeatable: bool = False
+    interrupted: tuple[str, ...] = ()
+    repeated: tuple[str, ...] = ()
+    given_up: bool = False
 
     def __str__(self) -> str:
         return f"{self.repository}#{self.id}"
@@ -110,6 +119,16 @@ class RescuedRun:
         return f"{state} Last error: {self.error}"
 
     @property
+    def side_effects(self) -> str:
+        """Which jobs that had started were interrupted or run again, in whole sentences; empty if none."""
+        sentences = []
+        if self.sent and self.interrupted:
+            sentences.append(f"Interrupted {_job_names(self.interrupted)}.")
+        if self.repeated and (self.queued or self.stage is RescueStage.RESCUED):
+            sentences.append(f"Repeated {_job_names(self.repeated)}.")
+        return " ".join(sentences)
+
+    @property
     def tried(self) -> tuple[str, ...]:
         """Names of the jobs that this rescue re-runs."""
         return self.jobs[:1] if self.singly else self.jobs
@@ -141,10 +160,21 @@ class RescuedRun:
         error = f" Last error: {self.error}" if self.error else ""
         return self.closed(f"{why}{error} To finish: {self.command}")
 
+    def abandoned(self) -> "RescuedRun":
+        """Return a run that was left to the operator as given up, if the daemon may have cancelled jobs it needs."""
+        return replace(self, given_up=self.sent and not self.lost and not self.superseded)
+
     @property
     def why_left(self) -> str:
         """Why it was left to the operator, from the stored result of this or an older version; empty if it was not."""
         return re.split(r" To finish: |; then: ", self.result)[0] if self.stage is RescueStage.LEFT else ""
+
+
+_MOST_NAMED = 20
+
+
+def _job_names(names: Sequence[str]) -> str:
+    return f"{count(len(names), 'job')}: {name_list([inline(name) for name in names], _MOST_NAMED)}"
 
 
 _STATES = {
@@ -157,6 +187,7 @@ _STATES = {
 _DETAILS = (
     "attempt", "jobs", "members", "ended", "singly", "examined", "sent",
     "since", "tag", "superseded", "writes", "retry_at", "accepted", "error", "lost",
+    "repeatable", "interrupted", "repeated", "given_up",
 )  # fmt: skip
 
 
@@ -204,7 +235,9 @@ def runs_of(request: Request) -> list[RescuedRun]:
 def owed_runs(requests: Iterable[Request]) -> tuple[OwedRun, ...]:
     """Return the runs that may have been cancelled, and whose new attempt has not been seen to start."""
     runs = ((request.id, run) for request in requests if is_rescue(request) for run in runs_of(request))
-    return tuple({run.key: OwedRun(request, run) for request, run in runs if run.sent and not run.over}.values())
+    owed = (OwedRun(request, run) for request, run in runs if run.given_up or (run.sent and not run.over))
+    # A new try counts instead of one that was given up.
+    return tuple({debt.run.key: debt for debt in sorted(owed, key=lambda debt: not debt.run.given_up)}.values())
 
 
 def _stored(value: Any) -> Any:

@@ -1,8 +1,8 @@
 """Workflow runs with their jobs, as a search for stranded jobs reads them."""
 
 import math
-from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from monitor.model.github import Job, Run
@@ -34,6 +34,11 @@ _UNSUCCESSFUL = frozenset({"cancelled", "failure", "timed_out"})
 def never_ran(job: Job) -> bool:
     """Return whether a job was cancelled or failed without having had a runner."""
     return job.status == "completed" and job.started_at is None and job.conclusion in _UNSUCCESSFUL
+
+
+def matrix_of(job: Job) -> str:
+    """Return the name of a job without the values of its matrix."""
+    return job.name.partition(" (")[0]
 
 
 def event_risk(event: str) -> str:
@@ -77,6 +82,7 @@ class RunJobs:
         on_runner: whether a cluster shows one of its jobs on a runner, although GitHub lists none as running.
         event: what started it; also ``TAG`` or ``UNKNOWN_PUSH``.
         workflow: path of its workflow file; ``commit`` is its SHA.
+        usual: seconds that each job took in earlier runs of its workflow, by name; empty if they were not read.
     """
 
     repository: str
@@ -89,6 +95,7 @@ class RunJobs:
     event: str = "push"
     workflow: str = ""
     commit: str = ""
+    usual: Mapping[str, float] = field(default_factory=dict, compare=False)
 
     @property
     def key(self) -> Run:
@@ -112,11 +119,14 @@ class RunJobs:
             bool(self.conclusion) and any(job.conclusion == "cancelled" for job in self.jobs)
         )
 
+    def failed_besides(self, stranded: Collection[Job]) -> list[Job]:
+        """Return the other jobs that ended without success. "Re-run failed jobs" would run them too."""
+        ended = (job for job in self.jobs if job.status == "completed")
+        return [job for job in ended if job.conclusion not in _HARMLESS and job not in stranded]
+
     def other_job_failed(self, stranded: Collection[Job]) -> bool:
-        """Return whether another job ended without success. "Re-run failed jobs" would run that job too."""
-        return any(
-            job.status == "completed" and job.conclusion not in _HARMLESS and job not in stranded for job in self.jobs
-        )
+        """Return whether another job ended without success."""
+        return bool(self.failed_besides(stranded))
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +139,7 @@ class RunQuery:
         since: runs that ended without success are read if they ended after this time.
         until: of the runs that were created later, only a few are read, to see where new jobs start.
         most: most runs whose jobs are read, as each takes a request.
+        timed: whether to read the usual durations of the jobs, given a repository and the path of a workflow file.
     """
 
     repositories: tuple[str, ...] = ()
@@ -136,6 +147,7 @@ class RunQuery:
     since: float = 0.0
     until: float = math.inf
     most: int = 300
+    timed: Callable[[str, str], bool] | None = None
 
 
 @dataclass(frozen=True, slots=True)

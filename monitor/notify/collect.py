@@ -201,8 +201,9 @@ def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
     for pool, runs in owed_runs.by_pool(status, overdue=True).items():
         own = {"alertname": RERUN_OVERDUE, "severity": Severity.PAGE} | ({"pool": pool} if pool else {})
         sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded or lost jobs has not started."
-        details = [f"- {owed.run}: {owed.run.progress}" for owed in runs[:_MOST_RUNS]]
-        since = min(owed.run.since for owed in runs) + owed_runs.OVERDUE_AFTER
+        details = [f"- {owed_runs.progress(owed)}" for owed in runs[:_MOST_RUNS]]
+        # A run that is given up is overdue at once.
+        since = min(owed.run.since + (0 if owed.run.given_up else owed_runs.OVERDUE_AFTER) for owed in runs)
         description = _description(sentence, (), ("arc-monitor stranded",), details)
         yield _alert({**labels, **own}, "Re-run overdue", description, since)
 

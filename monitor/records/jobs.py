@@ -93,7 +93,8 @@ def record_jobs(
         for name in switch.pools:
             stranding[name].append(switch)
     reruns: dict[str, list[RescuedRun]] = defaultdict(list)
-    for debt in (debt for debt in owed if not debt.run.lost):  # a job that had started waits anew, like any other
+    # A job that had started waits anew, like any other. A run that was given up is in no queue.
+    for debt in (debt for debt in owed if not debt.run.lost and not debt.run.given_up):
         reruns[next(iter(debt.run.pools), "")].append(debt.run)
     records = {}
     for name, pool in fleet.pools.items():
@@ -169,7 +170,7 @@ class _Sources:
         first = self._first_attempts()
         listed = {(job.found.run_id, job.found.name) for job in named if job.found}
         for run in runs:
-            for name in (name for name in run.owed if (run.id, name) not in listed):
+            for name in (name for name in run.owed if (run.id, name) not in listed and name not in run.repeated):
                 yield UnfinishedJob(min(run.members), JobState.QUEUED, first.get((run.id, name), run.since))
 
     def _named(self) -> list[UnfinishedJob]:

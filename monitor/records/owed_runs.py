@@ -1,11 +1,13 @@
 """Determine which of the runs that are owed a re-run are overdue, for the headline, alerts and metrics."""
 
 from collections import defaultdict
+from collections.abc import Sequence
 
 from monitor.model.member_name import member_name
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import Service
 from monitor.model.status import Status
+from monitor.model.text import quoted
 
 OVERDUE_AFTER = 600.0
 """Seconds from the first cancellation until the new attempt should have started."""
@@ -23,7 +25,24 @@ def by_pool(status: Status, *, overdue: bool = False) -> dict[str, list[OwedRun]
 
 def is_overdue(run: RescuedRun, status: Status) -> bool:
     """Return whether a re-run should have started by now. One that may be in an open member's queue is only waiting."""
+    if run.given_up:
+        return True
     return status.at - run.since >= OVERDUE_AFTER and not (run.queued and _has_queue(run, status))
+
+
+def progress(owed: OwedRun) -> str:
+    """Return the state of a run that is owed a re-run."""
+    if not owed.run.given_up:
+        return f"{owed.run}: {owed.run.progress}"
+    return f"{owed.run} was cancelled, and arc-monitor won't re-run it. {owed.run.why_left}"
+
+
+def next_step(runs: Sequence[OwedRun]) -> str:
+    """Return what an operator should do about overdue runs."""
+    if given_up := next((owed for owed in runs if owed.run.given_up), None):
+        dismiss = f"arc-monitor deny {quoted(given_up.request)}"
+        return f"To re-run {given_up.run}: `{given_up.run.command}` To dismiss it instead: `{dismiss}`"
+    return "To list the runs and their errors: `arc-monitor stranded`"
 
 
 def _has_queue(run: RescuedRun, status: Status) -> bool:

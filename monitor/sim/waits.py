@@ -20,9 +20,9 @@ class Wait:
 
     @property
     def taken_away(self) -> bool:
-        """Whether the attempt was cancelled, and not by its author."""
+        """Whether the attempt was cancelled, and not by its author. One that had lost its runner was over anyway."""
         job = self.job
-        by_itself = job.outcome == "cancelled" and job.started_at is not None
+        by_itself = (job.outcome == "cancelled" or job.interrupted) and job.started_at is not None
         return job.conclusion == "cancelled" and not by_itself and job.withdrawn_at != job.completed_at
 
     @property

@@ -4,22 +4,22 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
+from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.model.member_name import cluster_of, member_name
 from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
 from monitor.model.text import count, name_list
-from monitor.records.owed_runs import is_overdue
+from monitor.records.owed_runs import is_overdue, next_step, progress
 from monitor.records.urgency import rerun_step
 from monitor.status.schema import HeadlineDoc
 
 
 def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline with the stranded jobs; they come first unless new jobs can't run either."""
-    if overdue := [owed.run for owed in status.owed if is_overdue(owed.run, status)]:
+    if overdue := [owed for owed in status.owed if is_overdue(owed.run, status)]:
         title = f"{count(len(overdue), 're-run is', 're-runs are')} overdue"
-        remedy = "To list the runs and their errors: `arc-monitor stranded`"
-        own = HeadlineDoc("bad", "us", title, f"{overdue[0]}: {overdue[0].progress}", "now", remedy)
+        own = HeadlineDoc("bad", "us", title, progress(overdue[0]), "now", next_step(overdue))
         return _combined(_with_jobs(headline, status, owed=0), own)
     return _with_jobs(headline, status, owed=len(status.owed))
 
@@ -49,7 +49,18 @@ def _of_stranded(jobs: Sequence[UnfinishedJob], *, exact: bool) -> HeadlineDoc:
     verb, needs = ("is", "This job needs") if len(manual) == 1 else ("are", "These jobs need")
     more = f" arc-monitor is re-running {len(jobs) - len(manual)} more." if len(jobs) > len(manual) else ""
     title = f"{some[0].upper()}{some[1:]} {verb} stranded in {clusters}"
-    return HeadlineDoc("bad", "us", title, f"{needs} a manual re-run.{more}", "working hours", rerun_step(manual))
+    sentence = _why_deferred(manual) or f"{needs} a manual re-run."
+    return HeadlineDoc("bad", "us", title, f"{sentence}{more}", "working hours", rerun_step(manual))
+
+
+def _why_deferred(jobs: Sequence[UnfinishedJob]) -> str:
+    """Return what the re-run of the oldest job waits for, if the daemon still plans to re-run all of them."""
+    found = [job.found for job in jobs if job.found and job.found.deferred]
+    if len(found) < len(jobs):
+        return ""
+    first = found[0]
+    why = first.obstacle if first.obstacle not in {"", NOT_ALLOWED} else "GitHub has problems"
+    return f"{first.repository}#{first.run_id} has not been re-run yet, because {why}."
 
 
 def _with_lost(headline: HeadlineDoc, jobs: Sequence[UnfinishedJob]) -> HeadlineDoc:
@@ -57,6 +68,11 @@ def _with_lost(headline: HeadlineDoc, jobs: Sequence[UnfinishedJob]) -> Headline
     clusters = name_list(sorted({job.cluster for job in jobs}))
     lost = f"At least {count(len(jobs), 'job lost its runner', 'jobs lost their runners')} in {clusters}"
     step = rerun_step(jobs)
+    if not step:  # their workflows are repeatable
+        again = f"arc-monitor is re-running {'it' if len(jobs) == 1 else 'them'}."
+        if headline.level == "ok":
+            return HeadlineDoc("warn", "us", lost, again, "none")
+        return structs.replace(headline, sentence=f"{headline.sentence} {lost}; {again}".strip())
     if headline.level == "ok":
         return HeadlineDoc(
             "warn", "us", lost, "Jobs that had started are not re-run automatically.", "working hours", step

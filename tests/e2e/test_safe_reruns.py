@@ -188,6 +188,12 @@ async def test_job_is_rerun_only_if_it_reads_the_gate_variable_again(tmp_path):
     await site.rig.run(240)
     assert (direct.jobs["test"].cluster, site.writes(output.first)) == (AWAY, [])
     assert "may not follow the variable" in site.listed(output.id).obstacle
+    # Only a re-run of all jobs computes the output again.
+    assert site.listed(output.id).command.endswith(f"gh run rerun {output.id} -R github.example/acme/web")
+    site.github.runs.cancel(output, force=True)
+    site.github.runs.rerun(output, list(output.jobs))
+    await site.rig.run(150, lambda _: "test" in output.jobs and output.jobs["test"].started_at)
+    assert output.jobs["test"].cluster == AWAY
 
 
 async def test_runs_that_cant_be_cancelled_hold_up_no_other(tmp_path):
@@ -297,6 +303,51 @@ async def test_job_that_starts_during_the_cancellation_is_not_run_again(tmp_path
     await site.rig.run(150)
     assert (site.writes(), len(site.effects)) == (["force-cancel"], 1)
     assert "started while its run was being cancelled" in site.listed(run.id).why
+    assert "a job started during the cancellation" in site.overdue
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("hours", "end"), [(3, "by itself"), (7, "re-run"), (7, "dismissed"), (7, "--rescue")])
+async def test_cancelled_run_is_shown_until_it_is_rerun_or_dismissed(tmp_path, hours, end):
+    site = await Site(tmp_path).start()
+    site.github.cancel_delay = 40.0
+    job = await site.until_cancelled()
+    site.rig.clock.advance(hours * 3600)
+    site.rig.crash()
+    await site.rig.run(150)
+    if end != "by itself":
+        (owed,) = site.rig.status.owed
+        assert f"acme/web#{job.run_id} was cancelled, and arc-monitor won't re-run it" in site.overdue
+        assert (site.writes(), site.headline.attention) == (["force-cancel"], "now")
+        assert f"gh run rerun {job.run_id}" in site.headline.remedy
+        assert f"`arc-monitor deny {owed.request}`" in site.headline.remedy
+    if end == "re-run":
+        ended = site.rig.world.jobs.run(job.run_id)
+        site.github.rerun(ended, ended.jobs)
+    elif end == "dismissed":
+        await ask(site.rig, Verb.DENY, owed.request)
+    elif end == "--rescue":  # rescue_max_age also limits the command
+        assert (await ask(site.rig, Verb.STRANDED, "", rescue="true")).code == "nothing-to-do"
+        assert site.overdue
+        return
+    status = await site.rig.run(130, lambda status: not status.owed)
+    assert (status.owed, site.overdue, site.latest(job).attempt) == ((), "", 1 if end == "dismissed" else 2)
+
+
+@pytest.mark.parametrize(
+    ("automation", "rescue", "code", "writes"),
+    [
+        ({}, "manual", "ok", RERUN),
+        ({"rescue_repositories": []}, "manual", "not-allowed", []),
+        ({"rescue_repositories": []}, "auto", "not-allowed", RERUN),
+    ],
+)
+async def test_empty_list_of_repositories_allows_the_command_nothing(tmp_path, automation, rescue, code, writes):
+    site = await Site(tmp_path, automation, rescue=rescue).start()
+    site.strand()
+    await site.settle(70)
+    assert ("--rescue" in site.headline.remedy) == (code == "ok")
+    assert ((await ask(site.rig, Verb.STRANDED, "", rescue="true")).code, site.writes()) == (code, writes)
 
 
 async def test_late_cancellation_of_a_run_that_had_started_after_all_is_listed(tmp_path):

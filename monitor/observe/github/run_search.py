@@ -4,9 +4,11 @@ GitHub has no list of an organisation's jobs, only a repository's runs and each 
 lane, so unchanged responses are not counted and part of the rate limit is left for switches.
 """
 
+from collections import defaultdict
 from collections.abc import Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
+from statistics import median
 from typing import Any, TypeVar
 
 from monitor.model.errors import MonitorError, Transient
@@ -43,6 +45,9 @@ MOST_NEWER = 10
 
 MOST_ENDED = 50
 """Most failed and cancelled runs that are read."""
+
+EARLIER_RUNS, MOST_TIMED = 3, 20
+"""Usual durations come from this many ended runs of a workflow, for at most this many workflows in one search."""
 
 _UNSUCCESSFUL = frozenset({"failure", "cancelled"})
 
@@ -105,13 +110,37 @@ async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
         unknown.append(f"The jobs of {count(len(left_out), 'more run')} were not checked.")
     unread = frozenset({*left_out, *failed})
     whole = {name for name, part in listings.items() if not part.unlisted}
+    runs = await _with_durations(client, [part for part in read if isinstance(part, RunJobs)], listings, query)
     return RunSearch(
-        runs=tuple(part for part in read if isinstance(part, RunJobs)),
+        runs=tuple(runs),
         unknown=tuple(unknown),
         unread=unread,
         complete=frozenset(whole - {name for name, _ in unread}),
         requests=client.counters.counted - counted,
     )
+
+
+async def _with_durations(
+    client: GitHubClient, runs: Sequence[RunJobs], listings: Mapping[str, _Listing], query: RunQuery
+) -> list[RunJobs]:
+    """Return the runs with the usual durations of their jobs, if the query asks for them and a job is running."""
+    busy = dict.fromkeys((run.repository, run.workflow) for run in runs if run.running and run.repository in listings)
+    timed = [workflow for workflow in busy if query.timed and query.timed(*workflow)][:MOST_TIMED]
+    found = await gather_all(_usual_durations(client, name, path, listings[name]) for name, path in timed)
+    usual = dict(zip(timed, found, strict=True))
+    return [replace(run, usual=usual.get((run.repository, run.workflow), {})) for run in runs]
+
+
+async def _usual_durations(client: GitHubClient, repository: str, workflow: str, listing: _Listing) -> dict[str, float]:
+    """Return the median seconds of each job that succeeded in a workflow's last runs. Errors only leave gaps."""
+    ended = (run for run in listing.runs.values() if run.path == workflow and run.conclusion in {"success", "failure"})
+    seconds: dict[str, list[float]] = defaultdict(list)
+    for entry in sorted(ended, key=lambda run: run.created_at)[-EARLIER_RUNS:]:
+        earlier = await _tried(_with_jobs(client, (repository, entry.id), listing))
+        for job in earlier.jobs if isinstance(earlier, RunJobs) else ():
+            if job.conclusion == "success" and job.started_at is not None and job.completed_at is not None:
+                seconds[job.name].append(job.completed_at - job.started_at)
+    return {name: median(found) for name, found in seconds.items()}
 
 
 def _chosen(query: RunQuery, listed: Mapping[Run, RunEntry], skew: float | None) -> tuple[list[Run], list[Run]]:

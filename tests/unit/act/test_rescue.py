@@ -194,6 +194,8 @@ async def test_pending_re_run_expires_after_the_maximum_age_with_the_error_and_a
     request = await turn(stage, github)
     assert (request.code, owed_runs([request])) == ("incomplete", ())
     assert "Last error: 422. To finish: gh run watch 7 -R acme/web && gh run rerun 7" in request.answer
+    (owed,) = owed_runs(await stage.process().store.open_requests())
+    assert (owed.request, owed.run.given_up) == ("given-up-7-1", True)
 
 
 async def test_kill_switch_between_cancel_and_rerun_keeps_the_re_run_pending(tmp_path: Path) -> None:

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from monitor.config import parse
+from monitor.config.rendering import show
 from monitor.model.errors import ConfigError
 
 
@@ -97,3 +98,10 @@ def test_repeatable_workflows_imply_lost_jobs_and_not_the_reverse(key, repeats) 
     assert found.rescue.repeats("acme/web", ".github/workflows/ci.yml") is repeats
     assert not found.rescue.repeats("acme/web", ".github/workflows/deploy.yml")
     assert found.connections["acme"].runs
+
+
+@pytest.mark.parametrize("automation", [{}, {"rescue_repositories": []}, {"repeatable_workflows": ["acme/*/ci.yml"]}])
+def test_shown_configuration_means_the_same(automation) -> None:
+    written = settings(**automation)
+    assert written.rescue.on_command is ("rescue_repositories" not in automation)
+    assert parse(show(written), "config.yaml").rescue == written.rescue
