@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from monitor.assess.blocked_jobs import blocked_since
 from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
-from monitor.assess.runner_losses import repeated_losses
+from monitor.assess.runner_losses import losses_of, still_losing
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import Demand, Flow, FlowState
 from monitor.model.github import QueuedJobs
@@ -134,8 +134,8 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
         held=member.held,
-        losses=member.memory.ends.losses if member.memory.ends else (),
-        losing=bool(repeated_losses(view, member)),
+        losses=losses_of(view, member),
+        losing=still_losing(view, member),
         blocked=blocked_since(view, member),
         needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,
     )

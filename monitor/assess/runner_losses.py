@@ -1,4 +1,4 @@
-"""Decide whether a member keeps losing runners with their jobs.
+"""Find a member's lost jobs, and decide whether it keeps losing runners with their jobs.
 
 The measure is the share of its runners, not their number in a period, so it holds at any traffic.
 """
@@ -6,13 +6,46 @@ The measure is the share of its runners, not their number in a period, so it hol
 from monitor.assess.shares import CLEARLY, at_least
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import WINDOW
-from monitor.model.losses import RunnerLoss
+from monitor.model.losses import LossState, RunnerLoss
 
 SEVERAL = 3
 """Fewest minutes in which runners were lost, which rules out a single event such as the loss of a large node."""
 
 LOOKS_BACK = 2 * 3600.0
 """Seconds for which a loss counts: ten jobs of a pool that has five an hour (scenario K26)."""
+
+_BY_CHANCE = 0.05
+"""Probability below which normal ends in a row are not put down to chance."""
+
+
+def losses_of(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
+    """Return a member's lost jobs, oldest first: with those of earlier processes, without those that succeeded."""
+    watched = member.memory.ends.losses if member.memory.ends else ()
+    stored = _stored(view, member)
+    if not stored:
+        return watched
+    every = {loss.runner: loss for loss in (*watched, *stored)}.values()
+    return tuple(sorted((loss for loss in every if loss.state is not LossState.WITHDRAWN), key=lambda loss: loss.at))
+
+
+def _stored(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
+    known = view.snapshot.observer.lost_jobs
+    return known.losses.get(member.name, ()) if known else ()
+
+
+def still_losing(view: View, member: MemberView) -> bool:
+    """Return whether a job that started on a member now would probably be lost too.
+
+    That ends sooner than ``repeated_losses``: with enough normal ends since the newest loss, or else after ``WINDOW``
+    seconds, because in a quiet pool only a re-run can show that the losses have stopped.
+    """
+    ends, losses = member.memory.ends, repeated_losses(view, member)
+    if ends is None or not losses or view.now - losses[-1].at > WINDOW:
+        return False
+    share = len(losses) / (losses[-1].ordinal - losses[0].ordinal + 1)
+    normal = ends.total - losses[-1].ordinal
+    # If 3 in 10 runners were lost, 9 normal ends in a row have a probability of 0.7 ** 9, which is 4 %.
+    return normal < SEVERAL or (1 - share) ** normal > _BY_CHANCE
 
 
 def repeated_losses(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
@@ -21,8 +54,12 @@ def repeated_losses(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
     That lasts until none was lost for ``WINDOW`` seconds and several runners have ended normally.
     """
     ends = member.memory.ends
-    losses = [loss for loss in ends.losses if view.now - loss.at <= LOOKS_BACK] if ends else []
-    if ends is None or not losses:
+    if ends is None:
+        return ()
+    # Only the watch of this process knows how many runners ended normally between two losses.
+    succeeded = {loss.runner for loss in _stored(view, member) if loss.state is LossState.WITHDRAWN}
+    losses = [loss for loss in ends.losses if view.now - loss.at <= LOOKS_BACK and loss.runner not in succeeded]
+    if not losses:
         return ()
     if view.now - losses[-1].at > WINDOW and ends.total - losses[-1].ordinal >= SEVERAL:
         return ()

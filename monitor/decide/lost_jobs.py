@@ -5,8 +5,8 @@ cluster that the runner was taken away. The run must also meet the rules for any
 which depend on a lost one may run again: the operator has declared that safe.
 """
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from monitor.decide import rescue_rules as rules
 from monitor.decide.guard import Change, guard
@@ -14,7 +14,7 @@ from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Pool
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.github import Job, Run
-from monitor.model.losses import RunnerLoss
+from monitor.model.losses import LossState, LostJobs, RunnerLoss
 from monitor.model.rescue import RescuedRun
 from monitor.model.runs import TAG, RunJobs
 from monitor.model.settings import RescueSettings
@@ -25,14 +25,24 @@ from monitor.model.verdict import Assessment
 MOST_RERUNS = 2
 """A run is not re-run once it has had more attempts than this, including those that users started."""
 
+_ENDS_AFTER = ((0.0, 45.0), (540.0, 700.0))
+"""Seconds from a loss to the end of its job: the runner reports within its grace period, or GitHub gives up on it."""
+
+_OPEN = frozenset({LossState.SEEN, LossState.AWAITS_RERUN})
+
 
 @dataclass(frozen=True, slots=True)
 class LostRun:
-    """A run with jobs whose runners were taken away, and the members that these runners belonged to."""
+    """A run with jobs that lost their runner, and the members that these runners belonged to.
+
+    Attributes:
+        listed: the member of each runner whose job may be re-run, if the settings also list the run's workflow.
+    """
 
     key: Run
     losses: tuple[RunnerLoss, ...]
     members: tuple[Member, ...]
+    listed: Mapping[str, Member]
 
     @property
     def connection(self) -> str:
@@ -55,16 +65,25 @@ def reruns_lost_jobs(pool: Pool, settings: RescueSettings) -> bool:
     return bool(settings.lost_jobs) and pool.policy.mode is not Mode.OBSERVE
 
 
-def lost_runs(fleet: Fleet, assessment: Assessment, settings: RescueSettings) -> list[LostRun]:
-    """Return the runs of the listed repositories whose runners were taken away, the earliest loss first."""
+def open_runs(fleet: Fleet, known: LostJobs, settings: RescueSettings) -> list[LostRun]:
+    """Return the runs with lost jobs that are still followed, the earliest loss first."""
     found: dict[Run, LostRun] = {}
-    for member in (one for pool in fleet.pools.values() if reruns_lost_jobs(pool, settings) for one in pool.members):
-        for loss in assessment.flows.get(member.name, UNKNOWN_FLOW).losses:
-            if loss.cause.taken_away and settings.lists_repository(loss.repository):
-                key = loss.repository, loss.run_id
-                known = found.get(key) or LostRun(key, (), ())
-                found[key] = LostRun(key, (*known.losses, loss), tuple(dict.fromkeys((*known.members, member))))
+    for member in fleet.members:
+        for loss in (loss for loss in known.losses.get(member.name, ()) if loss.state in _OPEN):
+            key = loss.repository, loss.run_id
+            run = found.get(key) or LostRun(key, (), (), {})
+            allowed = reruns_lost_jobs(fleet.pools[member.pool], settings) and loss.cause.taken_away
+            listed = {loss.runner: member} if allowed and settings.lists_repository(loss.repository) else {}
+            members = tuple(dict.fromkeys((*run.members, member)))
+            found[key] = LostRun(key, (*run.losses, loss), members, {**run.listed, **listed})
     return sorted(found.values(), key=lambda run: min(loss.at for loss in run.losses))
+
+
+def to_rerun(lost: LostRun) -> LostRun | None:
+    """Return a run with only the losses that await their re-run; None if it has none."""
+    waiting = tuple(loss for loss in lost.losses if loss.state is LossState.AWAITS_RERUN and loss.runner in lost.listed)
+    members = tuple(dict.fromkeys(lost.listed[loss.runner] for loss in waiting))
+    return replace(lost, losses=waiting, members=members) if waiting else None
 
 
 def may_start(lost: LostRun, fleet: Fleet, assessment: Assessment, situation: Situation) -> bool:
@@ -82,33 +101,69 @@ def losing_pool(lost: LostRun, fleet: Fleet, assessment: Assessment, situation: 
     return ""
 
 
-def obstacle(lost: LostRun, run: RunJobs, settings: RescueSettings, now: float) -> str:
-    """Return why an ended run with lost jobs is not re-run, as a clause that follows "because"; empty if it is."""
+def obstacle(
+    lost: LostRun, run: RunJobs, on_purpose: Mapping[int, bool | None], settings: RescueSettings, now: float
+) -> str:
+    """Return why an ended run with lost jobs is not re-run, as a clause that follows "because"; empty if it is.
+
+    Args:
+        lost: the losses that await their re-run.
+        run: as it was just read.
+        on_purpose: by the id of each lost job that ended as cancelled, whether GitHub says that a user, a newer run or
+            a timeout did that; None if that can't be read.
+        settings: the limits of re-runs.
+        now: current time.
+    """
     jobs = lost.jobs_in(run)
     lost_at = {loss.runner: loss.at for loss in lost.losses}
-    again = _to_rerun(lost, run)
-    if run.conclusion != "failure" or any(job not in again for job in jobs):
+    if any(on_purpose.values()) or _cancelled(lost, run):
         return "it was cancelled or timed out"
     if any(not not_before(_ended(job), lost_at[job.runner]) for job in jobs):
-        return "its job had failed before it lost its runner"
+        return "its job had ended before it lost its runner"
+    by_fail_fast = _stopped_by(_failed(run.jobs), run)
+    unexplained = (job for job in jobs if on_purpose.get(job.id, False) is None and job not in by_fail_fast)
+    if not all(_ends_like_a_loss(_ended(job) - lost_at[job.runner]) for job in unexplained):
+        return "it may have been cancelled on purpose. With the permission Checks: read, arc-monitor can tell"
     if run.attempt > MOST_RERUNS:
         return "it has already been re-run twice"
     if now - jobs[0].run_created_at > settings.max_age:
         return "the run is older than automation.rescue_max_age"
-    if len(again) > 1 and run.other_job_failed(again):
+    again = _repeated(lost, run)
+    if len(again) > 1 and run.other_job_failed(again) and not settings.repeats(run.repository, run.workflow):
         return "another job in the run failed and would be re-run too"
     return rules.excluded(run, settings) or rules.unsafe_event(run, settings) or rules.NEWER_RUN.get(run.newer, "")
 
 
-def _to_rerun(lost: LostRun, run: RunJobs) -> list[Job]:
-    """Return the lost jobs that failed, and the jobs that were cancelled because of that."""
-    failed = [job for job in lost.jobs_in(run) if job.conclusion == "failure"]
-    return [*failed, *_stopped_by(failed, run)]
+def _cancelled(lost: LostRun, run: RunJobs) -> bool:
+    """Return whether the jobs show that a run was cancelled or timed out, and did not just lose runners."""
+    jobs = lost.jobs_in(run)
+    if any(job.conclusion not in {"failure", "cancelled"} for job in jobs):
+        return True
+    # Only a lost job that ended as cancelled explains that conclusion of its run.
+    if run.conclusion != "failure" and not any(job.conclusion == run.conclusion for job in jobs):
+        return True
+    explained = [*jobs, *_stopped_by(_failed(run.jobs), run)]
+    return any(job.conclusion == "cancelled" and job not in explained for job in run.jobs)
 
 
-def _stopped_by(lost: Sequence[Job], run: RunJobs) -> list[Job]:
-    """Return the jobs that ``fail-fast`` cancelled after a lost job of their matrix. Its values follow the name."""
-    failed_at = {job.name.partition(" (")[0]: job.completed_at or 0.0 for job in sorted(lost, key=_ended, reverse=True)}
+def _ends_like_a_loss(seconds: float) -> bool:
+    """Return whether a job ended as long after its loss as lost jobs do. GitHub's times have whole seconds."""
+    return any(least - 1.0 < seconds <= most for least, most in _ENDS_AFTER)
+
+
+def _failed(jobs: Sequence[Job]) -> list[Job]:
+    return [job for job in jobs if job.conclusion == "failure"]
+
+
+def _repeated(lost: LostRun, run: RunJobs) -> list[Job]:
+    """Return the lost jobs, and the jobs that were cancelled because one of them failed."""
+    jobs = lost.jobs_in(run)
+    return [*jobs, *(job for job in _stopped_by(_failed(jobs), run) if job not in jobs)]
+
+
+def _stopped_by(failed: Sequence[Job], run: RunJobs) -> list[Job]:
+    """Return the jobs that ``fail-fast`` cancelled after a failed job of their matrix. Its values follow the name."""
+    failed_at = {job.name.partition(" (")[0]: _ended(job) for job in sorted(failed, key=_ended, reverse=True)}
     cancelled = (job for job in run.jobs if job.conclusion == "cancelled")
     return [job for job in cancelled if _ended(job) >= failed_at.get(job.name.partition(" (")[0], float("inf"))]
 
@@ -119,7 +174,7 @@ def _ended(job: Job) -> float:
 
 def rerun_of(lost: LostRun, run: RunJobs) -> RescuedRun:
     """Return the re-run of a run's lost jobs before its first step."""
-    jobs = lost.jobs_in(run)
+    jobs, again = lost.jobs_in(run), _repeated(lost, run)
     return RescuedRun(
         connection=lost.connection,
         repository=run.repository,
@@ -129,7 +184,7 @@ def rerun_of(lost: LostRun, run: RunJobs) -> RescuedRun:
         jobs=tuple(job.name for job in jobs),
         members=tuple(member.name for member in lost.members),
         ended=True,
-        singly=run.other_job_failed(_to_rerun(lost, run)),
+        singly=len(again) == 1 and run.other_job_failed(again),
         tag=run.event == TAG,
         lost=True,
     )

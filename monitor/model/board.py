@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from monitor.model.flow import Ledger, StartTimes
 from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import ClusterObservation
+from monitor.model.losses import LostJobs
 from monitor.model.switch import Intent, Pause, PoolState
 from monitor.model.verdict import Decision
 
@@ -43,6 +44,7 @@ class ObserverObservation:
         starts: how long runners took to start, by member, as learned before this process started.
         ledgers: the members' jobs, as counted before this process started.
         store_seconds: how long several recent writes to the store took; 0.0 while they are quick.
+        lost_jobs: what this process and earlier ones have found out about lost jobs; None until that was read.
     """
 
     started_at: float
@@ -55,6 +57,7 @@ class ObserverObservation:
     starts: Mapping[str, StartTimes] = field(default_factory=dict)
     store_seconds: float = 0.0
     ledgers: Mapping[str, Ledger] = field(default_factory=dict)
+    lost_jobs: LostJobs | None = None
 
 
 @dataclass(frozen=True, slots=True)

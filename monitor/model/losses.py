@@ -1,8 +1,11 @@
 """Jobs that lost their runner, and why."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+
+KEPT_FOR = 6 * 3600.0
+"""Seconds for which a loss is kept."""
 
 
 class LossCause(StrEnum):
@@ -20,6 +23,21 @@ class LossCause(StrEnum):
         return self not in {LossCause.OUT_OF_MEMORY, LossCause.OUT_OF_DISK}
 
 
+class LossState(StrEnum):
+    """What has become of a lost job. The values are stored."""
+
+    SEEN = "seen"
+    """A cluster has shown the loss, and GitHub has not shown the end of the job."""
+    AWAITS_RERUN = "awaits-rerun"
+    """Its workflow is listed. Once its run has ended, it is re-run if the rules allow that."""
+    RERUN = "rerun"
+    """A stored request re-runs it."""
+    LEFT = "left"
+    """The daemon does not re-run it."""
+    WITHDRAWN = "withdrawn"
+    """The job has succeeded, so it was not lost."""
+
+
 @dataclass(frozen=True, slots=True)
 class RunnerLoss:
     """A runner whose pod ended during its job.
@@ -27,7 +45,9 @@ class RunnerLoss:
     Attributes:
         runner: its name, also at GitHub.
         repository: full name of the job's repository.
-        ordinal: the value of ``RunnerEnds.total`` that includes this runner.
+        ordinal: the value of ``RunnerEnds.total`` that includes this runner, in the process that saw it.
+        counted_at: when it was added to the counters, which can't take it back; None while its job may succeed.
+        left_because: why a job of a listed workflow is not re-run, as a clause that follows "because".
     """
 
     runner: str
@@ -36,6 +56,30 @@ class RunnerLoss:
     repository: str
     run_id: int
     ordinal: int
+    state: LossState = LossState.SEEN
+    counted_at: float | None = None
+    left_because: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class LostJobs:
+    """The lost jobs of the last hours, as they are stored.
+
+    Attributes:
+        losses: by member name, oldest first.
+        reruns: when each re-run of lost jobs in the last hour began.
+        paused: why re-runs are waiting, by pool, as a clause that follows "because".
+    """
+
+    losses: Mapping[str, tuple[RunnerLoss, ...]] = field(default_factory=dict)
+    reruns: tuple[float, ...] = ()
+    paused: Mapping[str, str] = field(default_factory=dict)
+
+    def changed(self, losses: Iterable[RunnerLoss]) -> "LostJobs":
+        """Return a copy in which these losses replace the ones of the same runner."""
+        new = {loss.runner: loss for loss in losses}
+        by_member = {member: tuple(new.get(loss.runner, loss) for loss in own) for member, own in self.losses.items()}
+        return replace(self, losses=by_member)
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
+RERUNS_PAUSED = "RerunsPaused"
 SOURCE_LOST_TITLE = "A job data source is unavailable"
 
 LOST_AFTER = 300.0
@@ -108,6 +109,16 @@ def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple
         step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
         yield (SOURCE_LOST, subject), _Item(SOURCE_LOST_TITLE, Severity.TICKET, reason, step, status.at)
     yield from _without_findings(status, covered)
+    yield from _paused_reruns(status)
+
+
+def _paused_reruns(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+    known = status.snapshot.observer.lost_jobs
+    for pool, why in known.paused.items() if known else ():
+        detail = f"Jobs that lost their runner are not being re-run because {why}."
+        step = f"See why runners were lost: `arc-monitor explain {quoted(pool)}`"
+        item = _Item("Re-runs of lost jobs are paused", Severity.TICKET, detail, step, status.at)
+        yield (RERUNS_PAUSED, Subject(SubjectKind.POOL, pool)), item
 
 
 def lost_sources(status: Status) -> Iterator[tuple[Subject, str]]:

@@ -208,6 +208,8 @@ class Dispatch(Estate):
 
         Without ``force``, the jobs whose condition holds for a cancelled run continue or start.
         """
+        for job in run.jobs:
+            job.run_cancelled = job.run_cancelled or job.state is not JobState.COMPLETED
 
         def end() -> None:
             if played := self.runs.get(run.id):

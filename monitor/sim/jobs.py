@@ -86,6 +86,7 @@ class Job:
         run_conclusion: if set, its run counts the job as completed with this conclusion, whatever its own state.
         pinned: the runner group that its ``runs-on`` names; ``canary`` if the daemon has dispatched it for that group.
         pod_wait_until: when it stopped waiting for its own pod after ``started_at``; infinite while it still waits.
+        run_cancelled: a request to cancel its run arrived while it was unfinished.
         interrupted: its runner was lost in the cluster.
     """
 
@@ -125,6 +126,7 @@ class Job:
     canary: bool = False
     pod_wait_until: float | None = None
     interrupted: bool = False
+    run_cancelled: bool = False
 
     @property
     def waited_until(self) -> float | None:

@@ -24,6 +24,7 @@ from monitor.model.errors import Permanent
 from monitor.model.flow import NO_LEDGER, Ledger, StartTimes
 from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import OLDER_CAUSE, ClusterObservation, ListenerExit, ListenerPod
+from monitor.model.losses import LostJobs
 from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Pause, Phase, PoolState, Routine, SwitchKind
@@ -141,10 +142,11 @@ class FrameWriter:
     def __init__(self) -> None:
         self._values: dict[str, Any] = {}
         self._digests: dict[str, bytes] = {}
+        self._lost_jobs: LostJobs | None = None
 
     def key_frame(self, status: Status) -> bytes:
         """Return a frame that does not depend on earlier ones."""
-        self._values, self._digests = {}, {}
+        self._values, self._digests, self._lost_jobs = {}, {}, status.snapshot.observer.lost_jobs
         # A replay that begins here continues from these, as a new process does.
         flows = ((name, flow.ledger(status.at)) for name, flow in status.assessment.flows.items())
         ledgers = {name: ledger for name, ledger in flows if ledger != NO_LEDGER}
@@ -152,8 +154,11 @@ class FrameWriter:
 
     def frame(self, status: Status) -> bytes:
         """Return the changes since the last frame of this writer."""
+        observer = status.snapshot.observer
+        before, self._lost_jobs = self._lost_jobs, observer.lost_jobs
+        changed = None if observer.lost_jobs == before else observer.lost_jobs
         # Data inherited from earlier processes never changes; each key frame has it.
-        return self._frame(status, replace(status.snapshot.observer, starts={}, ledgers={}))
+        return self._frame(status, replace(observer, starts={}, ledgers={}, lost_jobs=changed))
 
     def _frame(self, status: Status, observer: ObserverObservation) -> bytes:
         # The digests use the same keys, ten thousand for a large fleet; interning stores each key once.
@@ -206,6 +211,7 @@ class FrameReader:
         self._seen: dict[str, float] = {}
         self._starts: Mapping[str, StartTimes] = {}
         self._ledgers: Mapping[str, Ledger] = {}
+        self._lost_jobs: LostJobs | None = None
 
     def read(self, data: bytes) -> Frame:
         """Return the next frame.
@@ -232,7 +238,8 @@ class FrameReader:
             raise Permanent(f"can't decode frame: {error}") from error
         self._starts = delta.observer.starts or self._starts
         self._ledgers = delta.observer.ledgers or self._ledgers
-        observer = replace(delta.observer, starts=self._starts, ledgers=self._ledgers)
+        self._lost_jobs = delta.observer.lost_jobs or self._lost_jobs
+        observer = replace(delta.observer, starts=self._starts, ledgers=self._ledgers, lost_jobs=self._lost_jobs)
         return replace(self._frame(delta.at, observer), repeats=not delta.changed and not delta.gone)
 
     def _build(self, key: str) -> Any:

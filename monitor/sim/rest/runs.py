@@ -99,6 +99,17 @@ def get_job(ask: Ask) -> Reply:
     return Reply(200, shapes.job(ask.api, _job(ask)))
 
 
+def list_annotations(ask: Ask) -> Reply:
+    """List the messages about a job's check run; only those about a cancellation are simulated."""
+    job, messages = _job(ask), []
+    if job.conclusion == "cancelled":
+        played = ask.world.github.runs.get(job.run_id)
+        # In a run of a workflow, a job is also withdrawn if another job of its matrix has failed.
+        on_purpose = job.run_cancelled or (job.withdrawn_at is not None and (played is None or played.unwanted))
+        messages = ["The run was canceled by @octocat."] * on_purpose + ["The operation was canceled."]
+    return page(ask, "", [{"path": ".github", "annotation_level": "failure", "message": text} for text in messages])
+
+
 def pending_deployments(ask: Ask) -> Reply:
     """List the deployments of a run that wait for an approval."""
     run = _run(ask)
@@ -294,6 +305,7 @@ TABLE: Final = (
     Row("POST", f"{_RUN}/rerun", rerun, ACTIONS, "write"),
     Row("POST", f"{_RUN}/rerun-failed-jobs", rerun_failed, ACTIONS, "write"),
     Row("GET", _JOB, get_job, ACTIONS),
+    Row("GET", f"{REPO}/check-runs/{{job_id:int}}/annotations", list_annotations, "checks"),
     Row("POST", f"{_JOB}/rerun", rerun_job, ACTIONS, "write"),
     Row("POST", f"{REPO}/actions/workflows/{{workflow_id}}/dispatches", dispatch, ACTIONS, "write"),
     Row("GET", f"{REPO}/contents/{WORKFLOWS}", list_workflows, CONTENTS),

@@ -74,9 +74,10 @@ class Replicas:
     leaders: list[tuple[float, str]] = field(default_factory=list)
     pools: tuple[str, ...] = ("linux",)
     lacks: Mapping[str, str] = field(default_factory=dict)
+    changes: Mapping[str, object] = field(default_factory=lambda: ONE_STEP)
 
     def __post_init__(self) -> None:
-        self.rig = Rig(self.folder, self.pools, changes=ONE_STEP, whole=bool(self.lacks))
+        self.rig = Rig(self.folder, self.pools, changes=self.changes, whole=bool(self.lacks))
         self.clock = self.rig.clock
         self.api = ManagementApi(MANAGEMENT.namespace)
         self.all = [self._replica(name) for name in self.names]

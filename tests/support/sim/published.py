@@ -26,7 +26,7 @@ ERRORS: Final = {301, 307, 400, 401, 403, 404, 409, 422, 429, 500, 502, 503, 504
 
 MAY_LACK: Final = re.compile(
     r"/repos/[^/]+/[^/]+/actions/(runs/[^/]+/(pending_deployments|concurrency_groups)|concurrency_groups/.+)"
-    r"|/repos/[^/]+/[^/]+/(actions/workflows/[^/]+|contents/.+|tags)"
+    r"|/repos/[^/]+/[^/]+/(actions/workflows/[^/]+|contents/.+|tags|check-runs/[^/]+/annotations)"
 )
 """Operations that a trimmed description may omit. They are validated if the full description is used."""
 

@@ -243,7 +243,7 @@ def published(row: Row, base: str) -> tuple[str, str] | None:
 
 
 def test_every_route_is_in_a_description() -> None:
-    """Except for repository contents, which the extract that the tests use omits."""
+    """Except for a few, such as repository contents, which the extract that the tests use omits."""
     bases = ("https://github.example/api/v3", "https://api.github.com")
     unknown = [row for row in TABLE if not any(published(row, base) for base in bases)]
     assert [row for row in unknown if not MAY_LACK.fullmatch(row.path)] == []
