@@ -1,0 +1,157 @@
+"""The replay of a pool's queue, and the advice that follows from it."""
+
+from dataclasses import replace
+
+import pytest
+from msgspec import structs
+from support.web.sample_jobs import rows_of, without_pods
+
+from monitor.model.capacity import MemberLimits
+from monitor.model.text import DAY, HOUR
+from monitor.replay.capacity import Question, capacity
+from monitor.replay.queue import Arrival, NewNode, Starts, Workload, replay_queue
+
+NOW = 1_800_000_000
+NODES = Starts(container=10, new_nodes=(NewNode(60, 20),), pods_per_node=2, linger=600)
+
+
+def alone(*times, seconds=100):
+    """Return jobs of separate runs that are queued at these times."""
+    return [Arrival(at, seconds, run, at + seconds) for run, at in enumerate(times)]
+
+
+@pytest.mark.parametrize(
+    ("arrivals", "starts", "limits", "waits"),
+    [
+        pytest.param(alone(0, 0, 0), Starts(container=10), (0, 2), [10, 10, 120], id="at the limit"),
+        pytest.param(alone(0, 0), Starts(container=10, pickup=1), (1, None), [1, 10], id="one warm runner"),
+        pytest.param(alone(0, 100, 300), NODES, (0, None), [90, 10, 10], id="a node with room"),
+        pytest.param(alone(0, 800), NODES, (0, None), [90, 90], id="an empty node is removed"),
+        pytest.param(alone(0, 0, 0), replace(NODES, kept_nodes=1), (0, None), [10, 10, 90], id="a kept node"),
+        pytest.param(alone(0, 0, 0, seconds=5), replace(NODES, kept_nodes=1), (0, 9), [10, 10, 25], id="a freed place"),
+        pytest.param(
+            [Arrival(0, 100, 1, 100), Arrival(1, 100, 2, 101), Arrival(105, 100, 2, 205)],
+            Starts(),
+            (0, 1),
+            [0, 99, 0],
+            id="a dependent job is queued later",
+        ),
+        pytest.param([Arrival(5, 0, 1, 5), Arrival(5, 0, 1, 5)], Starts(container=1), (0, 1), [1, 2], id="no time"),
+    ],
+)
+def test_replayed_waits(arrivals, starts, limits, waits):
+    assert sorted(replay_queue(Workload(arrivals), starts, *limits).waits) == sorted(waits)
+
+
+def test_warm_runner_is_up_from_the_first_job_to_the_end_of_the_last():
+    assert replay_queue(Workload(alone(0, 900)), Starts(), 1, None).runner_seconds == 2 * 100 + 1000
+
+
+def history(limit=40, days=7):
+    return rows_of("linux", "eu", NOW, days=days, limit=limit)
+
+
+def question(standby=4, limit=40, **more):
+    members = [MemberLimits("eu", "eu", 0, limit), MemberLimits("us", "us", 0, standby, active=False)]
+    return Question("linux", members, **more)
+
+
+def on_time(limit):
+    """Return the true percentage on time of the same jobs with another limit."""
+    rows = history(limit)
+    return 100 * sum(row.wait <= 300 for row in rows) / len(rows)
+
+
+@pytest.mark.parametrize("source", [list, without_pods])
+def test_small_standby_gets_a_limit_that_really_meets_the_objective(source):
+    answer = capacity(source(history()), question())
+    loss = answer.losses[0]
+    assert (loss.verdict, loss.most_seen) == ("too-small", 0)
+    assert loss.options[0].waiting.on_time == pytest.approx(on_time(4), abs=2)
+    assert on_time(loss.needed) >= 95 > on_time(int(loss.needed / 1.5))
+    assert [(value.cluster, value.key, value.value) for value in answer.values] == [("us", "maxRunners", loss.needed)]
+    assert "Whether us can get nodes" in loss.sentence
+    assert "delays no jobs" in answer.warning
+
+
+def test_standby_is_big_enough_only_with_the_margin():
+    smallest, needed = (option.max_runners for option in capacity(history(), question()).losses[0].options[1:])
+    verdicts = {0: "too-small", smallest - 1: "too-small", smallest: "tight", needed: "enough", None: "enough"}
+    for limit, verdict in verdicts.items():
+        assert capacity(history(), question(limit), only_losses=True).losses[0].verdict == verdict
+
+
+def test_active_cluster_at_its_limit_gets_a_higher_one_and_a_warning():
+    answer = capacity(history(6), question(standby=None, limit=6))
+    assert [option.met for option in answer.limits][::2] == [False, True]
+    assert [value.cluster for value in answer.values] == ["eu"]
+    assert on_time(answer.values[0].value) >= 95
+    assert "New jobs in eu are queued" in answer.warning
+
+
+def test_objective_below_the_start_time_needs_warm_runners():
+    answer = capacity(history(), question(within=10, percent=80, price=2))
+    assert (answer.losses[0].verdict, [value.key for value in answer.values]) == ("slow-starts", ["minRunners"])
+    hours, waits = zip(*((option.runner_hours, -option.waiting.mean) for option in answer.warm), strict=True)
+    assert (list(hours), list(waits)) == (sorted(set(hours)), sorted(set(waits)))
+    assert answer.warm[-1].cost == pytest.approx(2 * hours[-1], abs=0.1)
+
+
+EU, US, AP = MemberLimits("eu", "eu", 0, 40), MemberLimits("us", "us", 0, 4), MemberLimits("ap", "ap", 0, 30)
+
+
+@pytest.mark.parametrize(
+    ("others", "left", "verdict"),
+    [
+        ([], [], "no-other-region"),
+        ([replace(US, region="eu", active=False)], [], "no-other-region"),
+        ([replace(US, active=False), replace(AP, active=False)], ["us"], "too-small"),
+        ([US, AP], ["us", "ap"], "enough"),
+        ([replace(US, active=False, known=False, max_runners=None)], ["us"], "unknown"),
+    ],
+)
+def test_what_is_left_after_the_loss_of_a_region(others, left, verdict):
+    loss = capacity(history(), Question("linux", [EU, *others]), only_losses=True).losses[0]
+    assert (loss.clusters, loss.verdict) == (left, verdict)
+
+
+def without_queue_times():
+    return [structs.replace(row, queued_at=None) for row in history()]
+
+
+def raised_yesterday():
+    return [structs.replace(row, min_runners=0, max_runners=40 if row.at > NOW - DAY else 9) for row in history()]
+
+
+def with_outage(rows):
+    """Return the rows with 40 jobs queued an hour earlier, and the period in which they waited."""
+    late = [structs.replace(row, queued_at=row.queued_at - HOUR) for row in rows[100:140]]
+    return [*rows[:100], *late, *rows[140:]], (min(row.queued_at for row in late), max(row.started_at for row in late))
+
+
+@pytest.mark.parametrize(
+    ("rows", "asked", "declined"),
+    [
+        pytest.param(list, question(), "thin-history", id="no jobs"),
+        pytest.param(lambda: history()[::4], question(), "thin-history", id="few jobs"),
+        pytest.param(lambda: rows_of("linux", "eu", NOW, days=2, runs_a_day=40), question(), "thin-history", id="days"),
+        pytest.param(without_queue_times, question(), "thin-history", id="no token"),
+        pytest.param(raised_yesterday, question(), "thin-history", id="changed limit"),
+        pytest.param(lambda: history(8), question(), "replay-differs", id="unseen quota"),
+        pytest.param(lambda: without_pods(history(8)), question(), "replay-differs", id="unseen quota, no pods"),
+        pytest.param(history, question(limit=8), "replay-differs", id="jobs started sooner"),
+        pytest.param(lambda: with_outage(history())[0], question(), "replay-differs", id="unknown outage"),
+        pytest.param(history, Question("linux", [replace(EU, known=False)]), "limits-unknown", id="unread cluster"),
+        pytest.param(history, question(limit=0), "limits-unknown", id="maxRunners 0"),
+    ],
+)  # fmt: skip
+def test_no_advice_without_a_passed_check(rows, asked, declined):
+    answer = capacity(rows(), asked)
+    assert (answer.declined, answer.check.startswith("No advice")) == (declined, True)
+    assert answer.losses == answer.limits == answer.warm == answer.values == []
+
+
+def test_known_outage_is_left_out_of_the_check():
+    rows, outage = with_outage(history())
+    answer = capacity(rows, question(outages=[outage]), only_losses=True)
+    assert (answer.declined, answer.measured.jobs <= len(rows) - 40) == ("", True)
