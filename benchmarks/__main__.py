@@ -8,7 +8,7 @@ from pathlib import Path
 
 import structlog
 
-from benchmarks import large_fleet, large_organisation, outages, page, poll_cycle, scrape
+from benchmarks import capacity, large_fleet, large_organisation, outages, page, poll_cycle, scrape
 from benchmarks.tables import machine
 
 BENCHMARKS = {
@@ -25,12 +25,14 @@ QUICK = {
 }
 
 
-NAMES = ("outages", *BENCHMARKS)
+NAMES = ("outages", "capacity", *BENCHMARKS)
 
 
 def _run(name: str, arguments: argparse.Namespace) -> None:
     if name == "outages":
         outages.run(arguments)
+    elif name == "capacity":
+        capacity.run(arguments)
     elif name == "large_fleet":
         asyncio.run(
             large_fleet.run(

@@ -26,10 +26,11 @@ from monitor.cli.options import (
     print_lines,
     refuse_options,
 )
-from monitor.cli.status_source import Remote, ask_about_job, newest_here
+from monitor.cli.status_source import Remote, ask_about_job, newest_here, open_store
 from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.daemon.job_lookup import connections_for, reading_access, unread_members
+from monitor.explain.finished_job import LoggedJob, with_log
 from monitor.explain.job_options import installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import missing_labels
@@ -53,6 +54,7 @@ from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.onboard.discovery_report import Discovery
 from monitor.onboard.draft import FoundCluster, draft
 from monitor.onboard.names import short_names
+from monitor.records.logged_job import logged_job
 from monitor.system.paths import find_config
 from monitor.terminal.explain.job_answer import answer_text
 from monitor.terminal.explain.job_records import member_records
@@ -105,9 +107,24 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
         if place.stuck and reading.job and await reader.has_moved_on(reading.job):
             # It started or ended between the reads of GitHub and of the clusters.
             reading, place = await _locate(reader, address, probes, sources, clock)
-        return reading, place
+        logged = await _logged(sources.settings, reading.job) if sources.settings else None
+        return reading, with_log(place, reading, logged, clock.now())
     finally:
         await asyncio.gather(client.close(), *(probe.close() for probe in probes.values()))
+
+
+async def _logged(settings: Settings, job: Job | None) -> LoggedJob | None:
+    """Return what the daemon has stored about a job; None without access to its store."""
+    if job is None or not job.runner:
+        return None
+    try:
+        store = open_store(settings)
+    except MonitorError:
+        return None
+    try:
+        return await logged_job(store, job)
+    finally:
+        await store.close()
 
 
 async def _locate(

@@ -230,6 +230,15 @@ def _runbook(code: str) -> str:
     return runbook_of(code)
 
 
+class HistoryOutput(StrEnum):
+    """Output format of the history; CSV is only for jobs."""
+
+    TABLE = "table"
+    JSON = "json"
+    YAML = "yaml"
+    CSV = "csv"
+
+
 def history(
     pool: Annotated[str, typer.Argument(help="Pool name. Default: all pools.")] = "",
     config: ConfigOption = None,
@@ -246,9 +255,46 @@ def history(
     since: Annotated[
         str, typer.Option("--since", metavar="DURATION", help="Only show entries newer than this, such as 12h or 7d.")
     ] = "",
-    output: OutputOption = Output.TABLE,
+    jobs: Annotated[bool, typer.Option("--jobs", help="List finished jobs from the job log instead.")] = False,
+    until: Annotated[
+        str,
+        typer.Option(
+            "--until", metavar="TIME", help="With --jobs, only jobs that ended before this, such as 12h or 2026-09-21."
+        ),
+    ] = "",
+    repository: Annotated[
+        str, typer.Option("--repository", metavar="OWNER/NAME", help="With --jobs, only this repository.")
+    ] = "",
+    outcome: Annotated[
+        str,
+        typer.Option(
+            "--outcome", metavar="OUTCOME", help="With --jobs, only success, failure, cancelled, lost or unknown."
+        ),
+    ] = "",
+    cursor: Annotated[
+        str, typer.Option("--cursor", metavar="CURSOR", help="With --jobs, continue after the page that printed this.")
+    ] = "",
+    output: Annotated[
+        HistoryOutput, typer.Option("--output", "-o", help="Output format. csv requires --jobs.")
+    ] = HistoryOutput.TABLE,
 ) -> None:
-    """Show past health changes, decisions, switches and operator commands."""
+    """Show past health changes, decisions, switches and operator commands, or finished jobs.
+
+    With --jobs, --since also takes a timestamp such as 2026-09-21T14:00:00Z.
+    """
+    if jobs:
+        from monitor.cli.history_jobs import Selection, print_jobs
+
+        most = limit or (None if since else 50)
+        print_jobs(config, Selection(pool, repository, outcome, since, until, most, cursor), output)
+        return
+    refuse_options("--jobs is not set", until=until, repository=repository, outcome=outcome, cursor=cursor)
+    if output is HistoryOutput.CSV:
+        raise UsageError("--output csv requires --jobs")
+    _print_history(config, pool, limit, since, Output(output))
+
+
+def _print_history(config: Path | None, pool: str, limit: int | None, since: str, output: Output) -> None:
     import asyncio
 
     import msgspec
@@ -284,11 +330,18 @@ class ReportForm(StrEnum):
 
 
 def report(
-    switch: Annotated[str, typer.Argument(help="ID of a switch or incident, as shown by history and status.")] = "",
+    switch: Annotated[
+        str,
+        typer.Argument(help="ID of a switch or incident, as shown by history and status. With --since, a pool's name."),
+    ] = "",
     config: ConfigOption = None,
     since: Annotated[
         str, typer.Option("--since", metavar="DURATION", help="Review this period, such as 7d. Data is kept for 35d.")
     ] = "",
+    capacity: Annotated[
+        bool,
+        typer.Option("--capacity", help="Replay the period's jobs against other limits. Without --since, covers 14d."),
+    ] = False,
     form: Annotated[
         ReportForm,
         typer.Option("--format", help="Report format. html is a single file with charts; json matches the API."),
@@ -298,7 +351,8 @@ def report(
     """Generate a report on a switch, an incident or a period.
 
     A switch report covers the reason, evidence, timeline, API requests and follow-up tasks. With --since, the report
-    covers each pool's objective, incidents, runner hours per region, overflow and cost.
+    covers each pool's objective, incidents, runner hours and cost by region, repository and workflow, and where the
+    queue time went. With --capacity, it shows which minRunners and maxRunners each pool needs.
     """
     import asyncio
 
@@ -308,10 +362,13 @@ def report(
     from monitor.reports import incident, page
     from monitor.status.switches import switch_doc
 
-    if bool(switch) == bool(since):
+    if not (switch or since or capacity):
         raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
-    if since:
-        _write_report(_review(config, _seconds(since), form), file)
+    if since or capacity:
+        from monitor.cli.review import period_report
+
+        seconds = _seconds(since or "14d")
+        _write_report(period_report(load_settings(config), seconds, switch, form, of_capacity=capacity), file)
         return
     settings = load_settings(config)
     if onset_of(switch) is not None:
@@ -325,23 +382,6 @@ def report(
         text = incident(intent, entries, course, pools, later)
         text = page(intent, text, course) if form is ReportForm.HTML else text
     _write_report(text, file)
-
-
-def _review(config: Path | None, seconds: float, form: ReportForm) -> str:
-    """Return the review of the last ``seconds``."""
-    import asyncio
-
-    import msgspec
-
-    from monitor.cli.review import read_review
-    from monitor.reports import alone, rendered
-    from monitor.reports.review import review_text
-
-    review = asyncio.run(read_review(load_settings(config), seconds))
-    if form is ReportForm.JSON:
-        return msgspec.json.format(msgspec.json.encode(review)).decode()
-    text = review_text(review)
-    return alone("Runner review", rendered(text)) if form is ReportForm.HTML else text
 
 
 async def _incident(settings: "Settings", incident: str, form: ReportForm) -> str:

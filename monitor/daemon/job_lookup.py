@@ -13,13 +13,14 @@ import structlog
 from monitor.daemon.components import Components, Seams
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.explain.finished_job import with_log
 from monitor.explain.job_options import configured, fault_of, installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import GateStrategy
 from monitor.model.github import Job, JobRouting, RunnerGroup, Visibility
 from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobReading, MemberRecord, RunnerTrace
-from monitor.model.ports import Clock
+from monitor.model.ports import Clock, Store
 from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.status import Status
@@ -27,7 +28,8 @@ from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.model.verdict import Assessment, GateState
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
-from monitor.terminal.explain.job_answer import JobAnswer, job_answer
+from monitor.records.logged_job import logged_job
+from monitor.terminal.explain.job_answer import PATH, JobAnswer, job_answer
 
 log = structlog.get_logger(__name__)
 
@@ -74,8 +76,9 @@ class Allowance:
 class JobLookup:
     """Answers where a job is."""
 
-    def __init__(self, seams: Seams, clock: Clock) -> None:
+    def __init__(self, seams: Seams, clock: Clock, store: Store | None = None) -> None:
         self._seams = seams
+        self._store = store
         self._clock = clock
         self._newest: tuple[Status, Components] | None = None
         self._clients: dict[str, tuple[GitHubAccess, GitHubClient]] = {}
@@ -138,7 +141,10 @@ class JobLookup:
         reading = replace(reading, groups=_groups(status, connections, reading))
         records = _records(status, components, reading.job)
         clusters = await asyncio.to_thread(_clusters, status, components.settings, reading.job, trace, records)
-        return job_answer(address, explain(reading, clusters, status.fleet.thresholds, self._clock.now()), now)
+        place = explain(reading, clusters, status.fleet.thresholds, self._clock.now())
+        logged = await logged_job(self._store, reading.job) if self._store else None
+        anonymous = PATH in components.settings.web.open_paths
+        return job_answer(address, with_log(place, reading, logged, now), now, anonymous=anonymous)
 
     def _admit(self, status: Status, access: GitHubAccess, now: float) -> None:
         seen = status.snapshot.github.get(access.name)

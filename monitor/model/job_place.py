@@ -316,6 +316,9 @@ class JobPlace:
         cause: why that scale set does not run it, without any detail of the job; ``finding`` is the finding's code.
         certain: False if the place is the most likely one, and not a proven one.
         expected_by: when to stop waiting and ask again; None if ``stuck``, or if it is not waiting.
+        waited: where the wait of a job that has ended went, as one of the ``facts``; empty if unknown.
+        waited_for: the largest part of that wait, without its length, such as ``for a node``.
+        rerun: what has become of the re-run of a job that lost its runner; empty if a person has to start one.
     """
 
     stage: Stage
@@ -334,6 +337,9 @@ class JobPlace:
     finding: str = ""
     certain: bool = True
     expected_by: float | None = None
+    waited: str = ""
+    waited_for: str = ""
+    rerun: str = ""
 
     def expected(self, by: float, now: float) -> "JobPlace":
         """Return the answer with a time limit: waiting is advised until ``by``, and the job is stuck after that."""

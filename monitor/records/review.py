@@ -1,14 +1,20 @@
 """How a period went, for a team's review: objectives, incidents, runner hours and their cost."""
 
+import asyncio
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from decimal import Decimal
 
+from msgspec import structs
+
 from monitor.model.fleet import Fleet, Pool
 from monitor.model.losses import by_cause
-from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Sample, Usage
+from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Sample, Usage, add_usage
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import DAYS, Archive, Part
+from monitor.records.job_list import coverage_notes
+from monitor.records.job_log import JobLog
+from monitor.records.job_usage import Period, is_covered, job_usage, read_incident_waits, read_shares
 from monitor.records.objective import objective_doc
 from monitor.records.overview import incident_doc
 from monitor.records.schema import PoolReviewDoc, ReviewDoc, UsageDoc
@@ -17,11 +23,18 @@ from monitor.records.trends import P95
 
 
 async def review(
-    archive: Archive, incidents: Iterable[JobIncident], fleet: Fleet, since: float, now: float
+    archive: Archive,
+    incidents: Iterable[JobIncident],
+    fleet: Fleet,
+    since: float,
+    now: float,
+    log: JobLog | None = None,
+    most_lines: int | None = None,
 ) -> ReviewDoc:
     """Return the review of the time from ``since`` on, as far as it is kept; raises the store's errors.
 
-    Pools that are no longer configured are included with the default objective.
+    Pools that are no longer configured are included with the default objective. The usage by repository and
+    workflow needs the job ``log``; each of its lists names at most ``most_lines`` of them.
     """
     start = int(max(since, now - KEPT_DAYS * DAY)) // HOUR * HOUR
     totals = dict.fromkeys(fleet.pools, NO_SAMPLE)
@@ -36,16 +49,64 @@ async def review(
     await archive.fold(DAYS, start, now, take)
     known = {name: fleet.pools.get(name) or Pool(name, "", "", ()) for name in totals}
     pools = [_pool(fleet, known[name], total) for name, total in totals.items()]
-    return ReviewDoc(
+    during = incidents_since(incidents, start)
+    doc = ReviewDoc(
         since=start,
         until=now,
         pools=pools,
-        incidents=[incident_doc(incident) for incident in incidents_since(incidents, start)],
+        incidents=[incident_doc(incident) for incident in during],
         regions=_regions([usage for pool in pools for usage in pool.usage]),
         overflow_hours=_hours(sum(total.overflow_seconds for total in totals.values())),
         switches=dict(sorted(Counter(kinds.values()).items())),
         unpriced=[pool.name for pool in pools if pool.usage and pool.usage[0].cost is None],
     )
+    if log is None:
+        return doc
+    coverage = await log.coverage(start, now)
+    doc = structs.replace(doc, notes=coverage_notes(coverage, coverage.since, start, now))
+    if coverage.since is None:
+        return doc
+    period = Period(
+        await read_shares(log, coverage, start, now),
+        {name: total.usage for name, total in totals.items()},
+        await read_incident_waits(log, during, start, now),
+    )
+    # Samples are kept by the hour, so the period before is rounded to whole hours.
+    earlier = start - max(1, round((now - start) / HOUR)) * HOUR
+    before = None
+    if is_covered(coverage, earlier, start):
+        before = Period(await read_shares(log, coverage, earlier, start), await _runners(archive, earlier, start))
+    return await asyncio.to_thread(with_job_usage, doc, fleet, period, before, most_lines)
+
+
+async def _runners(archive: Archive, since: int, until: int) -> dict[str, tuple[Usage, ...]]:
+    """Return by pool for how long runners were up and idle in a period of whole hours."""
+    runners: dict[str, tuple[Usage, ...]] = {}
+
+    def take(part: Part) -> None:
+        for name in part.pools:
+            usage = (one for at, sample in part.rows(name).items() if since <= at < until for one in sample.usage)
+            runners[name] = add_usage((*runners.get(name, ()), *usage))
+
+    await archive.fold(DAYS, since, until, take)
+    return runners
+
+
+def with_job_usage(
+    doc: ReviewDoc, fleet: Fleet, period: Period, before: Period | None, most_lines: int | None = None
+) -> ReviewDoc:
+    """Return a review with the usage of the fleet and of each pool."""
+    prices = {name: float(pool.policy.runner_hour_price) for name, pool in fleet.pools.items()}
+    own, own_before = period.by_pool(), before.by_pool() if before else {}
+
+    def with_usage(pool: PoolReviewDoc) -> PoolReviewDoc:
+        if pool.name not in own and pool.name not in own_before:
+            return pool
+        earlier = None if before is None else own_before.get(pool.name, Period([]))
+        return structs.replace(pool, job_usage=job_usage(own.get(pool.name, Period([])), earlier, prices, most_lines))
+
+    pools = [with_usage(pool) for pool in doc.pools]
+    return structs.replace(doc, pools=pools, job_usage=job_usage(period, before, prices, most_lines))
 
 
 def _pool(fleet: Fleet, pool: Pool, total: Sample) -> PoolReviewDoc:

@@ -189,10 +189,74 @@ class UsageDoc(Struct, frozen=True):
     idle_cost: float | None
 
 
+class FiguresDoc(Struct, frozen=True):
+    """Jobs that ended in a period, and runner time. ``failed`` doesn't include the ``lost`` jobs.
+
+    ``failed`` is null if GitHub has reported on none of the jobs, and ``cost`` without a configured price.
+    """
+
+    jobs: int
+    failed: int | None
+    lost: int
+    runner_hours: float
+    cost: float | None
+
+
+class UsageLineDoc(Struct, frozen=True):
+    """A part of the runner hours, in the period and in the one ``before``; that is null if it wasn't recorded.
+
+    ``kind`` is ``jobs`` (of one repository or workflow), ``others`` (the jobs of all that aren't listed), ``idle``
+    (idle and starting runners) or ``unlogged`` (jobs that still run, or ran in a gap of the job log).
+    """
+
+    kind: str
+    title: str
+    repository: str | None
+    workflow: str | None
+    figures: FiguresDoc
+    before: FiguresDoc | None
+
+
+class UsageDayDoc(Struct, frozen=True):
+    """The jobs that ended on the day in UTC that begins ``at``, and their runner hours."""
+
+    at: int
+    jobs: int
+    runner_hours: float
+
+
+class WaitShareDoc(Struct, frozen=True):
+    """A part of the queue time: ``limit``, ``arc``, ``node``, ``start``, ``incident`` or ``unknown``."""
+
+    part: str
+    title: str
+    job_minutes: float
+    percent: float
+
+
+class JobUsageDoc(Struct, frozen=True):
+    """Where runner hours and queue time went, from the job log.
+
+    ``repositories`` and ``workflows`` each add up to the ``total``. ``before`` is the total of the period before; null
+    if that wasn't recorded. ``advice`` says what would shorten the largest of the ``waits``. ``notes`` say which
+    figures rest on a sample.
+    """
+
+    total: FiguresDoc
+    before: FiguresDoc | None
+    repositories: list[UsageLineDoc]
+    workflows: list[UsageLineDoc]
+    days: list[UsageDayDoc]
+    waits: list[WaitShareDoc]
+    advice: str
+    notes: list[str]
+
+
 class PoolReviewDoc(Struct, frozen=True):
     """One pool in a review. ``watched_hours`` is how much of the period was recorded.
 
-    ``runners_lost`` has the jobs that lost their runner, by cause as in an incident's impact.
+    ``runners_lost`` has the jobs that lost their runner, by cause as in an incident's impact. ``job_usage`` is null if
+    the pool had neither jobs nor runners.
     """
 
     name: str
@@ -206,10 +270,14 @@ class PoolReviewDoc(Struct, frozen=True):
     overflow_hours: float
     usage: list[UsageDoc]
     runners_lost: dict[str, int] = {}
+    job_usage: JobUsageDoc | None = None
 
 
 class ReviewDoc(Struct, frozen=True):
-    """How a period went. ``since`` is rounded down to the hour. ``unpriced`` pools are missing from the costs."""
+    """How a period went. ``since`` is rounded down to the hour. ``unpriced`` pools are missing from the costs.
+
+    ``job_usage`` is that of all pools, and ``notes`` say what the job log lacks of the period.
+    """
 
     since: int
     until: float
@@ -219,3 +287,5 @@ class ReviewDoc(Struct, frozen=True):
     overflow_hours: float
     switches: dict[str, int]
     unpriced: list[str]
+    job_usage: JobUsageDoc | None = None
+    notes: list[str] = []

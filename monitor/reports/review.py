@@ -1,24 +1,23 @@
 """The review of a period as Markdown whose tables also line up in a terminal of 80 columns."""
 
-import textwrap
-from collections.abc import Iterator, Sequence
-from datetime import UTC, datetime
+from collections.abc import Iterator
 
 from monitor.model.losses import LossCause
 from monitor.model.text import HOUR, count, name_list, span
 from monitor.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
 from monitor.records.wording import kind_name
+from monitor.reports.markdown import minute, money, table, wrapped
 from monitor.reports.report import prose
+from monitor.reports.usage import usage_sections
 
-WIDTH = 80
 _WATCHED = 0.98
 """Share of the period from which it counts as completely recorded."""
 
 
 def review_text(review: ReviewDoc) -> str:
     """Return the review."""
-    title = f"# Runner report: {_time(review.since)} to {_time(review.until)} UTC"
-    sections = (_summary, _objectives, _incidents, _lost_runners, _usage)
+    title = f"# Runner report: {minute(review.since)} to {minute(review.until)} UTC"
+    sections = (_summary, _objectives, _incidents, _lost_runners, _usage, usage_sections)
     return "\n\n".join([title, *(block for section in sections for block in section(review))]) + "\n"
 
 
@@ -39,16 +38,16 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
     watched = HOUR * max((pool.watched_hours for pool in review.pools), default=0.0)
     if watched < _WATCHED * (review.until - review.since):
         lines.append(f"Data covers only {span(watched)} of this period.")
-    yield "\n".join(_wrapped(line, "- ") for line in lines)
+    yield "\n".join(wrapped(line, "- ") for line in lines)
 
 
 def _objectives(review: ReviewDoc) -> Iterator[str]:
     yield "## Queue time"
     pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
-    yield _table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
-    yield _wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
+    yield table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
+    yield wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
     if any(pool.estimated for pool in pools):
-        yield _wrapped("~ marks estimates: no source showed the queue for some of the time.")
+        yield wrapped("~ marks estimates: no source showed the queue for some of the time.")
 
 
 def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:
@@ -67,9 +66,9 @@ def _incidents(review: ReviewDoc) -> Iterator[str]:
 def _incident(incident: IncidentDoc) -> str:
     lasted = span(incident.duration) + (" so far" if incident.ended_at is None else "")
     facts = (
-        f"{_time(incident.started_at)}, {lasted}: {incident.title}. {incident.cause_title}. {incident.impact.sentence}"
+        f"{minute(incident.started_at)}, {lasted}: {incident.title}. {incident.cause_title}. {incident.impact.sentence}"
     )
-    return f"{_wrapped(prose(facts), '- ')}\n  `arc-monitor report {incident.id}`"
+    return f"{wrapped(prose(facts), '- ')}\n  `arc-monitor report {incident.id}`"
 
 
 def _lost_runners(review: ReviewDoc) -> Iterator[str]:
@@ -78,7 +77,7 @@ def _lost_runners(review: ReviewDoc) -> Iterator[str]:
     if pools:
         rows = [(prose(pool.name), *(f"{pool.runners_lost.get(cause, 0):,}" for cause in causes)) for pool in pools]
         yield "## Jobs that lost their runner"
-        yield _table(("Pool", *(cause.replace("-", " ").capitalize() for cause in causes)), rows)
+        yield table(("Pool", *(cause.replace("-", " ").capitalize() for cause in causes)), rows)
 
 
 def _usage(review: ReviewDoc) -> Iterator[str]:
@@ -86,41 +85,13 @@ def _usage(review: ReviewDoc) -> Iterator[str]:
         return
     priced = any(region.cost is not None for region in review.regions)
     rows = [
-        (prose(one.region), f"{one.runner_hours:,.1f}", f"{one.idle_hours:,.1f}", _cost(one.cost), _cost(one.idle_cost))
+        (prose(one.region), f"{one.runner_hours:,.1f}", f"{one.idle_hours:,.1f}", money(one.cost), money(one.idle_cost))
         for one in review.regions
     ]
     columns = ("Region", "Runner hours", "Idle hours", "Estimated cost", "Idle cost")[: 5 if priced else 3]
     yield "## Runner hours"
-    yield _table(columns, [row[: len(columns)] for row in rows])
+    yield table(columns, [row[: len(columns)] for row in rows])
     if not priced:
         yield "Set `runner_hour_price` to get a cost estimate."
     elif review.unpriced:
-        yield _wrapped(f"Excluded from the cost (no `runner_hour_price`): {prose(name_list(review.unpriced))}.")
-
-
-def _cost(cost: float | None) -> str:
-    return "-" if cost is None else f"{cost:,.2f}"
-
-
-def _table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    widths = [max(map(len, column)) for column in zip(columns, *rows, strict=True)]
-    lines = (
-        " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
-        for row in (columns, ["-" * width for width in widths], *rows)
-    )
-    return "\n".join(lines)
-
-
-def _wrapped(text: str, lead: str = "") -> str:
-    return textwrap.fill(
-        text,
-        WIDTH,
-        initial_indent=lead,
-        subsequent_indent=" " * len(lead),
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
-
-
-def _time(at: float) -> str:
-    return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%d %H:%M")
+        yield wrapped(f"Excluded from the cost (no `runner_hour_price`): {prose(name_list(review.unpriced))}.")

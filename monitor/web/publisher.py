@@ -1,15 +1,17 @@
 """Hold the newest cycle's results for the web server, with the status in a few sentences of HTML."""
 
 import asyncio
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
 from typing import Protocol
 
 from monitor.model.board import ObserverObservation
 from monitor.model.fleet import Fleet, Timing
+from monitor.model.kubernetes import ClusterObservation
 from monitor.model.records import Records
 from monitor.model.status import Status
-from monitor.model.switch import HistoryEntry
+from monitor.model.switch import HistoryEntry, PoolState
 from monitor.model.text import date, name_list, span
 from monitor.model.verdict import DecisionKind
 from monitor.notify.alert import TAKE_ACTION
@@ -135,6 +137,7 @@ class Published:
         offers: what an operator can do now.
         records: the incidents, and the samples that are not in the store yet.
         approvals: the switches that wait for approval.
+        clusters: their newest observations, and ``pools`` the desired states, for the limits of the active members.
     """
 
     version: int
@@ -149,6 +152,8 @@ class Published:
     fleet: Fleet
     records: Records
     approvals: tuple[ApprovalDoc, ...]
+    clusters: Mapping[str, ClusterObservation]
+    pools: Mapping[str, PoolState]
 
 
 @dataclass(eq=False, slots=True)
@@ -210,6 +215,8 @@ class Publisher:
             status.fleet,
             status.records,
             tuple(approvals(status)),
+            status.snapshot.clusters,
+            status.pools,
         )
         self._wake()
 

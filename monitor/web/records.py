@@ -1,9 +1,12 @@
-"""The API of the records: incidents, the history of a pool, and the review of a period."""
+"""The API of the records: incidents, jobs, the history and the capacity of a pool, and the review of a period."""
 
 import asyncio
+import math
 import re
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from contextlib import asynccontextmanager
+from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -12,31 +15,44 @@ from starlette.responses import PlainTextResponse, Response
 from starlette.routing import Route
 
 from monitor.config.units import parse_duration
+from monitor.model.capacity import CapacityDoc
 from monitor.model.errors import MonitorError
+from monitor.model.fleet import Pool
+from monitor.model.job_log import JobFilter, Outcome
 from monitor.model.ports import Clock, Store
 from monitor.model.records import KEPT_DAYS
 from monitor.model.text import DAY
 from monitor.records.archive import Archive
+from monitor.records.capacity import limits_in, question_for, rows_to_replay
+from monitor.records.job_list import JobsDoc, list_jobs
+from monitor.records.job_log import JobLog
 from monitor.records.overview import incident_doc
 from monitor.records.review import review
 from monitor.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
 from monitor.records.series import RANGES, incidents_since, series
+from monitor.replay.capacity import capacity
+from monitor.web.background import in_background
 from monitor.web.publisher import Published, Publisher
 
 INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"
 SERIES, REPORT = "/api/v1/series", "/api/v1/report"
+JOBS, CAPACITY = "/api/v1/jobs", "/api/v1/capacity"
 
-TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
-"""The response types of the four paths."""
+TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc, JobsDoc, CapacityDoc)
+"""The response types of these paths."""
 
 MOST_REPORTS, MOST_CHARTS = 4, 32
 """Maximum number of running or waiting requests."""
 
-REPORT_CACHED_FOR = 60.0
-_CACHED_PERIODS = 8
+REPORT_CACHED_FOR, CAPACITY_CACHED_FOR = 60.0, 600.0
+_CACHED_REPORTS, _CACHED_CAPACITIES = 8, 256
+
+_JOBS_IN_A_PAGE, _LINES_IN_A_REPORT, _LONGEST_LIST = 100, 100, 1000
+_ORDERS = ("newest", "longest-wait")
 
 _ALL = f"{KEPT_DAYS}d"
 _SINCE = re.compile(r"^([1-9][0-9]{0,2}[mh]|[1-9][0-9]?d)$")
+_CURSOR = re.compile(r"^[0-9]{1,12}:[^:]*:.*$")
 
 
 class _RefusedError(Exception):
@@ -66,19 +82,53 @@ class _Queue:
             self._requests -= 1
 
 
+class _Answers:
+    """Builds expensive answers one at a time, and repeats the newest ``most`` of them for so many ``seconds``."""
+
+    def __init__(self, clock: Clock, seconds: float, most: int) -> None:
+        self._clock, self._seconds, self._most = clock, seconds, most
+        self._queue = _Queue(MOST_REPORTS)
+        self._cached: dict[Hashable, tuple[float, msgspec.Raw]] = {}
+
+    async def get(self, key: Hashable, build: Callable[[float], Awaitable[object]]) -> msgspec.Raw:
+        """Return the answer with this key; ``build`` gets the current time."""
+        if cached := self._fresh(key):
+            return cached
+        async with self._queue.turn():
+            if cached := self._fresh(key):  # an earlier request in the queue has built it
+                return cached
+            now = self._clock.now()
+            encoded = msgspec.Raw(msgspec.json.encode(await build(now)))
+            others = [item for item in self._cached.items() if item[0] != key]
+            self._cached = dict([*others[1 - self._most :], (key, (now, encoded))])
+            return encoded
+
+    def _fresh(self, key: Hashable) -> msgspec.Raw | None:
+        made_at, answer = self._cached.get(key, (0.0, None))
+        return answer if 0 <= self._clock.now() - made_at < self._seconds else None
+
+
 class RecordsApi:
-    """Handlers of the paths. Without a store there are incidents, but no series and no review."""
+    """Handlers of the paths. Without a store there are only incidents."""
 
     def __init__(self, publisher: Publisher, clock: Clock, store: Store | None) -> None:
         self._publisher = publisher
         self._clock = clock
         self._store = store
-        self._charts, self._reports = _Queue(MOST_CHARTS), _Queue(MOST_REPORTS)
-        self._cached: dict[float, tuple[float, msgspec.Raw]] = {}
+        self._charts, self._job_lists = _Queue(MOST_CHARTS), _Queue(MOST_CHARTS)
+        self._reports = _Answers(clock, REPORT_CACHED_FOR, _CACHED_REPORTS)
+        self._capacities = _Answers(clock, CAPACITY_CACHED_FOR, _CACHED_CAPACITIES)
 
     def routes(self) -> list[Route]:
         """Return the routes."""
-        handlers = {INCIDENTS: self._incidents, INCIDENT: self._incident, SERIES: self._series, REPORT: self._report}
+        handlers = {
+            INCIDENTS: self._incidents,
+            INCIDENT: self._incident,
+            SERIES: self._series,
+            REPORT: self._report,
+            JOBS: self._jobs,
+            CAPACITY: self._capacity,
+        }
         return [Route(path, self._endpoint(handler)) for path, handler in handlers.items()]
 
     def _endpoint(
@@ -114,30 +164,52 @@ class RecordsApi:
         name, now = request.query_params.get("range", "day"), self._clock.now()
         if name not in RANGES:
             raise _RefusedError(400, f"range must be one of {', '.join(RANGES)}")
-        if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
-            raise _RefusedError(404, "pool not found")
-        store = self._with_store()
+        pool, store = _pool(request, published), self._with_store()
         async with self._charts.turn():
             switches = await store.intents(since=now - DAY)
             return await series(Archive(store), published.records, published.fleet, pool, switches, name, now)
 
     async def _report(self, request: Request, published: Published) -> msgspec.Raw:
-        period, archive = self._period(request, "7d"), Archive(self._with_store())
-        if cached := self._fresh_report(period):
-            return cached
-        async with self._reports.turn():
-            if cached := self._fresh_report(period):  # an earlier request in the queue has built it
-                return cached
-            now = self._clock.now()
-            report = await review(archive, published.records.incidents, published.fleet, now - period, now)
-            encoded = msgspec.Raw(msgspec.json.encode(report))
-            others = [item for item in self._cached.items() if item[0] != period]
-            self._cached = dict([*others[1 - _CACHED_PERIODS :], (period, (now, encoded))])
-            return encoded
+        period, top = self._period(request, "7d"), _number(request, "top", _LINES_IN_A_REPORT, 0)
+        store, incidents = self._with_store(), published.records.incidents
 
-    def _fresh_report(self, period: float) -> msgspec.Raw | None:
-        made_at, report = self._cached.get(period, (0.0, None))
-        return report if 0 <= self._clock.now() - made_at < REPORT_CACHED_FOR else None
+        async def build(now: float) -> ReviewDoc:
+            return await review(Archive(store), incidents, published.fleet, now - period, now, JobLog(store), top)
+
+        return await self._reports.get((period, top), build)
+
+    async def _jobs(self, request: Request, published: Published) -> JobsDoc:
+        now, query = self._clock.now(), request.query_params
+        wanted, limit = _job_filter(request, now), _number(request, "limit", _JOBS_IN_A_PAGE, 1)
+        order, cursor = query.get("order", _ORDERS[0]), query.get("cursor", "")
+        if order not in _ORDERS:
+            raise _RefusedError(400, f"order must be one of {', '.join(_ORDERS)}")
+        if cursor and (order != _ORDERS[0] or not _CURSOR.fullmatch(cursor)):
+            raise _RefusedError(400, "cursor must be the value of next from the previous page")
+        pool, log = published.fleet.pools.get(wanted.pool), JobLog(self._with_store())
+        clusters = [member.cluster for member in pool.members] if pool else None
+        async with self._job_lists.turn():
+            found = await list_jobs(
+                log, wanted, now, limit=limit, cursor=cursor, longest_waits=order != _ORDERS[0], clusters=clusters
+            )
+        # The log may still have jobs of a pool that was removed from the configuration.
+        if wanted.pool and pool is None and not found.jobs:
+            raise _RefusedError(404, "pool not found")
+        return found
+
+    async def _capacity(self, request: Request, published: Published) -> msgspec.Raw:
+        period, pool, log = self._period(request, "14d"), _pool(request, published), JobLog(self._with_store())
+        state, limits = published.pools.get(pool.name), limits_in(pool, published.clusters)
+        question = question_for(
+            published.fleet, pool, limits, state.active if state else (), published.records.incidents
+        )
+
+        async def build(now: float) -> CapacityDoc:
+            rows = await rows_to_replay(log, pool.name, now - period, now)
+            return await in_background(partial(capacity, rows, question))
+
+        # New limits, a switch or a new objective make a new answer at once.
+        return await self._capacities.get((period, pool.name, pool.policy, *question.members), build)
 
     def _with_store(self) -> Store:
         if self._store is None:
@@ -152,9 +224,51 @@ class RecordsApi:
         return parse_duration(since)
 
 
-def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str, Any]:
+def _pool(request: Request, published: Published) -> Pool:
+    if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
+        raise _RefusedError(404, "pool not found")
+    return pool
+
+
+def _number(request: Request, name: str, default: int, lowest: int) -> int:
+    text = request.query_params.get(name, str(default))
+    if not re.fullmatch("[0-9]{1,4}", text) or not lowest <= int(text) <= _LONGEST_LIST:
+        raise _RefusedError(400, f"{name} must be a number from {lowest} to {_LONGEST_LIST}")
+    return int(text)
+
+
+def _time(request: Request, name: str, now: float, default: float) -> float:
+    """Return a parameter that is an age, a Unix timestamp or a time in ISO 8601, which is in UTC without an offset."""
+    if not (text := request.query_params.get(name, "")):
+        return default
+    if _SINCE.fullmatch(text):
+        return now - parse_duration(text)
+    if re.fullmatch(r"[0-9]{9,11}(\.[0-9]{1,9})?", text):
+        return float(text)
+    try:
+        instant = datetime.fromisoformat(text)
+    except ValueError:
+        message = f"{name} must be a duration such as 12h or 7d, a Unix timestamp, or a time such as 2026-09-21T14:00Z"
+        raise _RefusedError(400, message) from None
+    return (instant if instant.tzinfo else instant.replace(tzinfo=UTC)).timestamp()
+
+
+def _job_filter(request: Request, now: float) -> JobFilter:
+    pool, repository, outcome = (request.query_params.get(name, "") for name in ("pool", "repository", "outcome"))
+    since, until = _time(request, "since", now, 0.0), _time(request, "until", now, math.inf)
+    if since >= until:
+        raise _RefusedError(400, "since must be earlier than until")
+    if repository and "/" not in repository:
+        raise _RefusedError(400, "repository must be OWNER/REPOSITORY")
+    if outcome and outcome not in list(Outcome):
+        raise _RefusedError(400, f"outcome must be one of {', '.join(Outcome)}")
+    return JobFilter(since, until, pool, repository, Outcome(outcome) if outcome else None)
+
+
+def paths(incidents: Any, incident: Any, of_pool: Any, report: Any, jobs: Any, of_capacity: Any) -> dict[str, Any]:
     """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
     bad_since = {"400": "since is not a valid duration"}
+    invalid = {"400": "a parameter is invalid"}
     busy = {"429": "too many requests are waiting; retry after the seconds in Retry-After"}
     pool = _parameter("pool", "pool name")
     ranges = _parameter("range", "day (5-minute steps), week (1-hour steps) or month (30 days, 6-hour steps)")
@@ -178,12 +292,42 @@ def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str,
         ),
         REPORT: _get(
             "report",
-            "Objectives, incidents, runner hours and cost; cached for a minute",
+            "Objectives, incidents, runner hours, cost and queue time; cached for a minute",
             report,
-            [_since("7d")],
-            bad_since | {"404": "history is not available on this server"} | busy,
+            [_since("7d"), _count("top", "repositories and workflows to name in each list", _LINES_IN_A_REPORT, 0)],
+            invalid | {"404": "history is not available on this server"} | busy,
+        ),
+        JOBS: _get(
+            "jobs",
+            "Finished jobs from the job log, in pages",
+            jobs,
+            [
+                pool,
+                _parameter("repository", "OWNER/REPOSITORY"),
+                _parameter("outcome", "how the job ended")
+                | {"schema": {"type": "string", "enum": [*map(str, Outcome)]}},
+                _parameter("since", "earliest end: an age such as 12h or 7d, a Unix timestamp, or a time in ISO 8601"),
+                _parameter("until", "jobs ended before this time, in the same format"),
+                _parameter("order", "longest-wait has only one page")
+                | {"schema": {"type": "string", "enum": [*_ORDERS], "default": _ORDERS[0]}},
+                _count("limit", "jobs in a page", _JOBS_IN_A_PAGE, 1),
+                _parameter("cursor", "next from the previous page"),
+            ],
+            invalid | {"404": "pool not found, or history is not available on this server"} | busy,
+        ),
+        CAPACITY: _get(
+            "capacity",
+            "What a pool's jobs would have waited with other limits, or without a region; cached for ten minutes",
+            of_capacity,
+            [pool | {"required": True}, _since("14d")],
+            bad_since | {"404": "pool not found, or history is not available on this server"} | busy,
         ),
     }
+
+
+def _count(name: str, description: str, default: int, lowest: int) -> dict[str, Any]:
+    schema = {"type": "integer", "minimum": lowest, "maximum": _LONGEST_LIST, "default": default}
+    return _parameter(name, description) | {"schema": schema}
 
 
 def _parameter(name: str, description: str) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 The daemon reads the job with its own credentials. So the answer is built from fixed texts, facts about the runners, and
 the address as it was typed. It has no name, label, workflow, branch, environment, reviewer, time or result of the job.
+Only a client with a token also gets the job's queue time, as it could read that from the job log.
 """
 
 from collections.abc import Iterator
@@ -67,7 +68,7 @@ _TEXTS = {
 _ELSEWHERE = "The job is queued, but not for any scale set that arc-monitor can see."
 
 
-def job_answer(address: JobAddress, place: JobPlace, now: float) -> JobAnswer:
+def job_answer(address: JobAddress, place: JobPlace, now: float, *, anonymous: bool = True) -> JobAnswer:
     """Return the part of an explanation that may be shown to the user who typed ``address``."""
     sentence, advice = _TEXTS[place.stage]
     if place.stage is Stage.QUEUED and not place.cluster:
@@ -76,7 +77,9 @@ def job_answer(address: JobAddress, place: JobPlace, now: float) -> JobAnswer:
     sentence = sentence.format(at=at, likely="" if place.certain else "probably ")
     if place.cause:
         sentence += f" Cause: {place.cause}."
-    step = [advice]
+    if place.waited:
+        sentence += f" Its longest wait was {place.waited_for}." if anonymous else f" It was {place.waited}."
+    step = [place.rerun or advice]
     if place.stage is Stage.STRANDED and address.run and place.state in {JobState.STRANDED, JobState.GHOST}:
         host = urlsplit(address.origin).netloc.removeprefix("www.")
         repository = address.repository if host in {"", "github.com"} else f"{host}/{address.repository}"

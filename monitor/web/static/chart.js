@@ -11,6 +11,14 @@ const HOUR = 3600;
 const DURATIONS = [0, 10, 30, 60, 120, 300, 900, 1800, HOUR, 4 * HOUR, 12 * HOUR, 24 * HOUR];
 const TIME_STEPS = [3, 6, 12, 24, 48, 120, 240].map((hours) => hours * HOUR);
 const LABEL_WIDTH = 72;
+const CARD_PADDING = 34;
+const NARROWEST = 200;
+
+/** Return the width of a chart that fills a card. */
+export function cardWidth() {
+  const view = document.getElementById("view");
+  return Math.max(NARROWEST, view.clientWidth - 2 * parseFloat(getComputedStyle(view).paddingLeft) - CARD_PADDING);
+}
 
 /** Logarithmic, so that one outage does not flatten the rest of the month. */
 function logarithmic(seconds) {
@@ -46,22 +54,23 @@ export function timeAt(series, width, position) {
  * Return a chart of a pool's series.
  *
  * `layers` are `{field, shape, name}` with the shape line, steps, area or bars. `bands` are `{from, to, name}`, `marks` are
- * `{at, label}`, `threshold` is a value that gets a dashed line, and `cursor` is the selected point.
+ * `{at, label}`, `threshold` is a value that gets a dashed line, and `cursor` is the selected point. With `daily`,
+ * each label names the day below which it stands.
  */
-export function chart(series, { width, height, axis, layers, bands, marks, threshold, cursor, description }) {
+export function chart(series, { width, height, axis, layers, bands, marks, threshold, cursor, description, daily = false }) {
   const floor = height - BOTTOM;
   const x = (at) => round(LEFT + Math.min(1, Math.max(0, (at - series.since) / (series.until - series.since))) * (width - LEFT - RIGHT));
   const y = (value) => round(floor - axis.share(value) * (floor - TOP));
   const across = (name, value) => svg("line", { class: name, x1: LEFT, x2: width - RIGHT, y1: y(value), y2: y(value) });
   const upright = (name, at) => svg("line", { class: name, x1: x(at), x2: x(at), y1: TOP - 4, y2: floor });
-  const step = TIME_STEPS.find((size) => x(series.since + size) - LEFT >= LABEL_WIDTH) ?? TIME_STEPS.at(-1);
+  const step = TIME_STEPS.find((size) => size >= series.step && x(series.since + size) - LEFT >= LABEL_WIDTH) ?? TIME_STEPS.at(-1);
   const times = [];
   for (let at = Math.ceil(series.since / step) * step; x(at) < width - 24; at += step) times.push(at);
   let labelled = -Infinity;
   return svg("svg", { class: "plot", viewBox: `0 0 ${width} ${height}`, role: "img", tabindex: 0, "aria-label": description },
     bands.map(({ from, to, name }) => svg("rect", { class: `band-${name}`, x: x(from), width: Math.max(2, x(to) - x(from)), y: TOP, height: floor - TOP })),
     axis.ticks.map((value) => [across("grid", value), svg("text", { x: LEFT - 8, y: y(value) + 4, "text-anchor": "end" }, axis.label(value))]),
-    times.map((at) => svg("text", { x: x(at), y: height - 5, "text-anchor": "middle" }, at % (24 * HOUR) ? clock(at) : day(at))),
+    times.map((at) => svg("text", { x: x(daily ? at + series.step / 2 : at), y: height - 5, "text-anchor": "middle" }, at % (24 * HOUR) ? clock(at) : day(at))),
     [...layers].reverse().map((layer) => drawLayer(series, layer, x, y)),
     threshold ? across("threshold", threshold) : null,
     marks.map(({ at, label }) => {

@@ -11,9 +11,10 @@ import { overview } from "./overview.js";
 import { pool } from "./pool.js";
 import { disconnected, overall } from "./summary.js";
 import { tick } from "./time.js";
+import { usage } from "./usage.js";
 
-const VIEWS = { overview, pool, incidents, incident, checklist, clusters, activity };
-const TABS = { overview: "Overview", incidents: "Incidents", checklist: "Checklist", clusters: "Clusters", activity: "Activity" };
+const VIEWS = { overview, pool, usage, incidents, incident, checklist, clusters, activity };
+const TABS = { overview: "Overview", usage: "Usage", incidents: "Incidents", checklist: "Checklist", clusters: "Clusters", activity: "Activity" };
 const PARENT = { pool: "overview", incident: "incidents" };
 const byId = (id) => document.getElementById(id);
 

@@ -9,6 +9,7 @@ import { notices } from "./notices.js";
 import { card, enabled } from "./parts.js";
 import { poolTable } from "./pool-table.js";
 import { summary } from "./summary.js";
+import { thisWeek } from "./usage.js";
 
 const INCIDENTS_SHOWN = 6;
 
@@ -20,6 +21,7 @@ export function overview(status) {
     incidents.length ? card("Open incidents", h("a", { href: "/incidents" }, more), openIncidents(status, incidents.slice(0, INCIDENTS_SHOWN))) : null,
     h("div", { class: "side-by-side", "data-key": "side-by-side" }, checklistPreview(status), notices(status)),
     enabled("explain") ? jobField() : null,
+    thisWeek(),
     poolTable(status),
   ];
 }

@@ -2,15 +2,13 @@
 
 import { option, route, withOptions } from "./address.js";
 import { redraw, resource } from "./api.js";
-import { chart, countAxis, durationAxis, timeAt, unbroken } from "./chart.js";
+import { cardWidth, chart, countAxis, durationAxis, timeAt, unbroken } from "./chart.js";
 import { h } from "./dom.js";
 import { card, empty, quiet } from "./parts.js";
 import { clock, day, span } from "./time.js";
 import { ROUTINE, SWITCH, count, percent } from "./words.js";
 
 const RANGES = { day: "Day", week: "Week", month: "Month" };
-const CARD_PADDING = 34;
-const NARROWEST = 200;
 
 const QUEUE_TIME = [{ field: "p95", shape: "area", name: "main", label: "95th percentile" }, { field: "p50", shape: "line", name: "second", label: "Median" }];
 const JOBS = [
@@ -52,8 +50,7 @@ function attainment({ achieved, jobs, within }) {
 }
 
 function charts(series, cursor) {
-  const view = document.getElementById("view");
-  const width = Math.max(NARROWEST, view.clientWidth - 2 * parseFloat(getComputedStyle(view).paddingLeft) - CARD_PADDING);
+  const width = cardWidth();
   const peak = (...layers) => Math.max(0, ...layers.flatMap(({ field }) => series.points.map((point) => point[field] ?? 0)));
   const known = ({ field }) => series.points.some((point) => point[field] !== null);
   const marks = series.marks.filter((mark) => !ROUTINE.has(mark.kind)).map((mark) => ({ at: mark.at, label: SWITCH[mark.kind] ?? mark.kind }));
@@ -99,7 +96,7 @@ function select(point) {
 
 function pointed(event) {
   const plot = event.target.closest?.(".plot");
-  if (!plot) return document.activeElement.matches(".plot") || select(null);
+  if (!plot || route().view !== "pool") return document.activeElement.matches(".plot") || select(null);
   const series = poolSeries(route().name).data;
   const box = plot.getBoundingClientRect();
   const at = timeAt(series, box.width, event.clientX - box.left);
@@ -110,7 +107,7 @@ document.addEventListener("pointermove", pointed);
 document.addEventListener("pointerdown", pointed);
 document.addEventListener("keydown", (event) => {
   const move = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity }[event.key];
-  if (!move || event.altKey || event.metaKey || !event.target.matches(".plot")) return;
+  if (!move || event.altKey || event.metaKey || !event.target.matches(".view-pool .plot")) return;
   event.preventDefault();
   const { points } = poolSeries(route().name).data;
   const index = points.findIndex((point) => point.at === cursorAt);

@@ -1,6 +1,7 @@
 // The view of one pool: key figures, charts, what a failover would do, and its clusters.
 
 import { allSwitches } from "./activity.js";
+import { capacity } from "./capacity.js";
 import { h } from "./dom.js";
 import { evidence, findings } from "./evidence.js";
 import { openIncidents, pastIncidents } from "./incidents.js";
@@ -8,6 +9,7 @@ import { members } from "./members.js";
 import { notices } from "./notices.js";
 import { badge, card, dashboard, empty, facts, figures, fold, heading, hints, missing, outlook, quiet, state, withCode, withCommands } from "./parts.js";
 import { poolCharts, poolSeries } from "./pool-charts.js";
+import { poolJobs } from "./pool-jobs.js";
 import { achieved, poolState } from "./pool-table.js";
 import { switchEntry } from "./switches.js";
 import { due, span, when } from "./time.js";
@@ -29,6 +31,8 @@ export function pool(status, name) {
     poolCharts(name),
     card("Clusters", null, members(item)),
     card("Failover", null, h("div", { class: "card-body" }, failover(item))),
+    poolJobs(name),
+    capacity(item),
     switches.length ? card("Recent switches", null, switches.map(switchEntry)) : null,
     past.length ? card("Resolved incidents", null, pastIncidents(past)) : null,
   ];

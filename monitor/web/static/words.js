@@ -71,6 +71,17 @@ export function count(number, noun) {
   return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
 }
 
+/** Return a number with separators, and with a decimal only while it is small. */
+export function amount(number) {
+  return number.toLocaleString("en", { maximumFractionDigits: number < 100 ? 1 : 0 });
+}
+
+/** Return a cost. The configured price has no currency. */
+export function money(cost) {
+  const digits = cost < 1000 ? 2 : 0;
+  return cost.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
+}
+
 /** Return the first names and the number of others. Isolating marks keep right-to-left names in order. */
 export function listed(names, most = 8) {
   const shown = names.slice(0, most).map((name) => (/[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/.test(name) ? `\u2066${name}\u2069` : name));

@@ -7,7 +7,7 @@ import jsonschema_rs
 import pytest
 from support import samples
 from support.clock import FakeClock
-from support.web import fleets
+from support.web import fleets, sample_jobs
 from support.web.client import get, publish
 from support.web.openapi import DESCRIPTION, validator
 
@@ -34,7 +34,7 @@ SCENES = {
     "drained": samples.drained(),
     "hostile": samples.hostile('"><script>\u202e'),
 }
-OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPORT)
+OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPORT, records.JOBS, records.CAPACITY)
 
 
 @pytest.mark.anyio
@@ -69,6 +69,7 @@ async def test_records_are_as_described(path: str) -> None:
     publish(publisher, status)
     store = SqliteStore.in_memory(FakeClock(samples.NOW))
     await Archive(store).add(samples.NOW - 600, samples.NOW - 590, {"linux-x64": Sample(10, (1, 2), queued=3)})
+    await sample_jobs.store_rows(store, sample_jobs.rows_of("linux-x64", "east-1", samples.NOW, days=4), samples.NOW)
     http = HttpClient(
         "http://monitor.example.com", timeout=5.0, app=app(publisher, FakeClock(samples.NOW), store=store)
     )

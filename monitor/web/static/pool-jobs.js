@@ -1,0 +1,36 @@
+// A pool's lost jobs and longest waits, from the job log.
+
+import { resource } from "./api.js";
+import { h } from "./dom.js";
+import { card, command, empty, external, quiet } from "./parts.js";
+import { span, stamp } from "./time.js";
+import { sentence } from "./words.js";
+
+const SHOWN = 5;
+const PARTS = { limit: "at maxRunners", arc: "waiting for ARC", node: "waiting for a node", start: "for image and start", connect: "connecting" };
+
+export function poolJobs(pool) {
+  const load = (query) => resource(`/api/v1/jobs?${new URLSearchParams({ pool, since: "7d", limit: SHOWN, ...query })}`, 120);
+  const [lost, longest] = [load({ outcome: "lost" }), load({ order: "longest-wait" })];
+  const quoted = /^[\w.-]+$/.test(pool) ? pool : `'${pool.replaceAll("'", "'\\''")}'`;
+  return h("div", { class: "side-by-side", "data-key": "jobs" },
+    card("Lost jobs", quiet("Last 7 days"), list(lost, "No lost jobs were recorded.", (job) => sentence(job.cause.replaceAll("-", " "))),
+      lost.data?.next ? h("p", { class: "row" }, command(`arc-monitor history --jobs ${quoted} --outcome lost --since 7d`)) : null,
+      lost.data?.notes.length ? h("p", { class: "quiet footnote" }, lost.data.notes.join(" ")) : null),
+    card("Longest queue times", h("a", { href: `/usage?${new URLSearchParams({ pool })}` }, "Show usage"), list(longest, "No queue times were recorded in the last 7 days.", waited)));
+}
+
+function list({ data, error }, none, detail) {
+  if (!data) return empty(error ? `Can't load the jobs: ${error}.` : "Loading…");
+  if (!data.jobs.length) return empty(none);
+  return h("ul", { class: "rows" }, data.jobs.map((job) => {
+    const name = [job.repository ?? "Unknown repository", job.name].filter(Boolean).join(": ");
+    return h("li", { class: "row", "data-key": `${job.cluster}/${job.runner}` }, h("div", { class: "row-text" },
+      h("p", {}, external(job.url, name) ?? name), h("p", { class: "quiet" }, detail(job), " In ", job.cluster, ", ", stamp(job.ended_at ?? job.at), ".")));
+  }));
+}
+
+function waited({ queue_seconds: seconds, waited: parts }) {
+  const [part, most] = Object.entries(parts).reduce((found, entry) => (entry[1] > found[1] ? entry : found));
+  return [h("strong", {}, span(seconds)), PARTS[part] ? `, ${most === seconds ? "all" : span(most)} of it ${PARTS[part]}.` : "."];
+}
