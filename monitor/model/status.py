@@ -9,6 +9,7 @@ from monitor.model.fleet import Fleet
 from monitor.model.records import Records
 from monitor.model.request import Request
 from monitor.model.rescue import OwedRun
+from monitor.model.shortfall import Shortfall
 from monitor.model.switch import HistoryEntry, Intent, Outcome, Pause, PoolState, Proposal, SwitchKind
 from monitor.model.verdict import Assessment, Decision, Subject
 
@@ -197,6 +198,7 @@ class Status:
         last_day: by pool, its availability in the last 24 hours, oldest first.
         takeovers: by pool, what happens if its active region fails now; without pools whose region has failed
             or that are switching, and without those that are unknown yet.
+        shortfalls: by pool, the standby that is too small for its jobs.
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
         records: incidents, the checklist, and the recent past of each pool.
     """
@@ -226,6 +228,7 @@ class Status:
     last_day: Mapping[str, tuple[Stretch, ...]] = field(default_factory=dict)
     grafana_url: str = ""
     takeovers: Mapping[str, Takeover] = field(default_factory=dict)
+    shortfalls: Mapping[str, Shortfall] = field(default_factory=dict)
     config_parts: Mapping[str, str] = field(default_factory=dict)
     records: Records = field(default_factory=Records)
     owed: tuple[OwedRun, ...] = ()
