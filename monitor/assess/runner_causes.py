@@ -3,12 +3,14 @@
 from collections.abc import Iterable
 
 from monitor.model.kubernetes import CREATING, NO_POD, NO_ROOM, POD_FAILED, PULLING, SCALING_UP, RunnerTrouble
+from monitor.model.losses import DEAD_NODE
 
 _IMAGE = "image pull failed"
 _CAUSES = {
     NO_ROOM: "pods can't be scheduled",
     SCALING_UP: "the cluster is scaling up",
     PULLING: "an image pull is in progress",
+    DEAD_NODE: "ARC is still counting runners on a dead node",
     NO_POD: "runner creation is being rejected",
     POD_FAILED: "pods are crashing at startup",
     "TooManyPodFailures": "pods failed too many times at startup",

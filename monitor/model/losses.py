@@ -7,6 +7,12 @@ from enum import StrEnum
 KEPT_FOR = 6 * 3600.0
 """Seconds for which a loss is kept."""
 
+DEAD_NODE = "NodeLost"
+"""Reason of a runner on a node that stopped responding so long ago that GitHub has ended its job.
+
+ARC counts it as running until its pod is gone, so the next job gets no runner.
+"""
+
 
 class LossCause(StrEnum):
     """Why a job lost its runner. The values are part of the API, and counts are stored in this order."""

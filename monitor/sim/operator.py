@@ -42,6 +42,8 @@ class Operator:
                 self._delete_scale_set(self._arc.scale_set(name, namespace))
             case "pods" if namespace == self._arc.namespace:
                 self._arc.timeline.after(_RECREATE_SECONDS, self._listener(name).wake_up)
+            case "pods" if self._runner(namespace, name).node_lost:  # by force
+                self._runner(namespace, name).delete_node()
             case "autoscalinglisteners":
                 self._delete_listener(name)
             case "ephemeralrunners":
