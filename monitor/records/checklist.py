@@ -6,6 +6,7 @@ from typing import NamedTuple
 from monitor.model.fleet import Mode, Order
 from monitor.model.member_name import MemberName, member_name
 from monitor.model.records import Chore, JobIncident
+from monitor.model.shortfall import STANDBY_TOO_SMALL
 from monitor.model.signal import UnknownCause
 from monitor.model.status import Status, TakeoverOutcome
 from monitor.model.text import one_line, quoted
@@ -145,6 +146,11 @@ def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple
         if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in covered:
             item = _Item("Failover is currently unavailable", Severity.TICKET, takeover.forecast, takeover.remedy, now)
             yield (NO_FAILOVER, Subject(SubjectKind.POOL, name)), item
+    for name, short in status.shortfalls.items():
+        # A peak above the limit may be too brief to matter. A replay shows that it does.
+        severity = Severity.TICKET if short.replayed else Severity.INFO
+        item = _Item("The standby is too small", severity, short.forecast, short.remedy, now)
+        yield (STANDBY_TOO_SMALL, Subject(SubjectKind.POOL, name)), item
     for name, pool in status.fleet.pools.items():
         flows = [flow for member in pool.members if (flow := assessment.flows.get(member.name)) is not None]
         if any(flow.started_at for flow in flows) and all(flow.jobs.read is None for flow in flows):
