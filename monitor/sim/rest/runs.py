@@ -53,7 +53,7 @@ def _listed_at(ask: Ask) -> float:
 def list_runs(ask: Ask) -> Reply:
     """List a repository's runs, newest first, up to 1,000; ``status`` filters by status or conclusion.
 
-    Of the filters by time, only ``created=<=TIME`` is supported.
+    Of the filters by time, only ``created=<=TIME`` and ``created=TIME..TIME`` are supported.
     """
     where, status = repository(ask), ask.query.get("status", "")
     lags = bool(ask.world.github.job_lag)
@@ -61,7 +61,9 @@ def list_runs(ask: Ask) -> Reply:
     if lags:
         every = tuple(earlier for one in every if (earlier := one.as_of(_listed_at(ask))))
     found = [one for one in every if not status or status in {one.status, one.conclusion or one.status}]
-    until = ask.query.get("created", "").removeprefix("<=")
+    since, _, until = ask.query.get("created", "").removeprefix("<=").rpartition("..")
+    if since:
+        found = [one for one in found if one.created_at >= datetime.fromisoformat(since).timestamp()]
     if until:
         found = [one for one in found if one.created_at < datetime.fromisoformat(until).timestamp() + 1.0]
     listed = Shaped(found[:_MOST_RUNS], lambda one: shapes.run(ask.api, one))
