@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from monitor.model.github import Run
 from monitor.model.kubernetes import RUNNER_SELECTOR, RunnerSet, RunnerTrouble
-from monitor.model.losses import RunnerEnds, RunnerLoss
+from monitor.model.losses import KEPT_FOR, RunnerEnds, RunnerLoss
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap, UnknownCause
 from monitor.observe.kubernetes import list_reader
@@ -37,8 +37,8 @@ PART = "runner_ends"
 
 NOT_WATCHED = "jobs that lose their runner may not be noticed"
 
-KEPT_FOR, MOST_KEPT = 6 * 3600.0, 500
-"""Seconds for which a loss is kept, and the most losses per scale set."""
+MOST_KEPT = 500
+"""Most losses that are kept per scale set."""
 
 _FIRST_WAIT = 2.0
 """Seconds that the first poll waits for the list, for commands that poll only once."""
@@ -67,6 +67,7 @@ class _Pods:
         self._count = count
         self._runs: dict[Key, Run] = {}  # of each disturbed runner that had a job
         self._counted: set[Key] = set()  # runners whose end was counted, while their pods exist
+        self._removed: set[Key] = set()  # runners that were deleted while they ran, as ARC does with idle ones
         if lives is not None:
             lives.pods_watched = lambda: self.watch.failure is None and bool(self.watch.version)
 
@@ -74,6 +75,7 @@ class _Pods:
         present = {(pod.namespace, pod.name) for pod in items}
         self._runs = {key: run for key, run in self._runs.items() if key in present}
         self._counted &= present
+        self._removed &= present
         self.waiting.clear()
         for pod in items:
             await self.changed(pod, deleted=False, prompt=False)
@@ -90,11 +92,16 @@ class _Pods:
         if item.started and key not in self._counted:
             if item.cause is not None and key not in self._runs and (run := await self._run_of(item)):
                 self._runs[key] = run
+            if item.deleting and item.exited_at is None:
+                self._removed.add(key)
             if item.ended or deleted:
                 self._counted.add(key)
-                self._count(item, self._runs.get(key))
+                # The end of an idle runner is no sign that jobs end normally.
+                if item.cause is not None or key not in self._removed:
+                    self._count(item, self._runs.get(key))
         if deleted:
             self._counted.discard(key)
+            self._removed.discard(key)
             self._runs.pop(key, None)
 
     async def _run_of(self, pod: RunnerPod) -> Run | None:
