@@ -111,8 +111,9 @@ def _now(status: Status, pool: Pool) -> Samples:
 def _totals(status: Status, pool: Pool) -> Samples:
     records, price = status.records, float(pool.policy.runner_hour_price)
     total = records.totals.get(pool.name, NO_SAMPLE) + records.slot.get(pool.name, NO_SAMPLE)
-    yield JOBS(pool.name, value=total.started)
-    yield ON_TIME(pool.name, value=total.on_time)
+    # A counter can't fall, so a job that turns out to be late counts once more, as a late one.
+    yield JOBS(pool.name, value=total.started + total.overturned)
+    yield ON_TIME(pool.name, value=total.on_time + total.overturned)
     yield OVERFLOW_TIME(pool.name, value=total.overflow_seconds)
     # A series that begins above 0 would hide its first increase from Prometheus.
     lost = by_cause(total.lost)

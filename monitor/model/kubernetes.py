@@ -247,6 +247,7 @@ class RunnerSet:
             have been missing for a while and were read one by one.
         held: runners with a job whose own pod has not started (kubernetes container mode). They count as ``pending``.
         job_started_at: while some are held, when the steps of a job last began. Taking a job is no start then.
+        held_since: when the pod of each held job was created.
     """
 
     name: str
@@ -264,6 +265,7 @@ class RunnerSet:
     counted_at: float | None = None
     held: int = 0
     job_started_at: float | None = None
+    held_since: tuple[float, ...] = ()
 
 
 NEWEST_ARC = (0, 15)

@@ -25,6 +25,9 @@ SLOT: Final = 300
 DELAYED_AFTER: Final = 60
 """Seconds in the queue after which a job counts as delayed by an incident."""
 
+UNSEEN_MATTERS: Final = 120
+"""Seconds without data from which the figures of a period are approximate."""
+
 KEPT_DAYS: Final = 35
 OBJECTIVE_DAYS: Final = 7
 """Days in UTC, including today, over which the status shows what was achieved of an objective."""
@@ -44,15 +47,17 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     Attributes:
         seconds: for how long the pool was watched.
         waits: started jobs by queue time, in the buckets of ``WAITS``.
-        on_time: those of them that met the objective as it was configured then.
+        on_time: those of them that met the objective as it was configured then, minus ``overturned``.
         estimated: those of them whose queue time was inferred from the queue, not reported by GitHub.
         queued: the most jobs that were queued at once, a lower bound; ``oldest`` is the longest wait among them.
         running: the most jobs that ran at once.
         limit: the highest sum of ``maxRunners`` of the open members.
         waiting: like ``waits``, the jobs that were still queued at the end, and had already missed the objective.
-        unseen: seconds in which GitHub's queue, the source of its queue times, could not be read, or in which it
-            reported jobs as started while they were still waiting for their pod.
+        unseen: seconds in which no daemon ran, in which GitHub's queue, the source of its queue times, could not be
+            read, or in which it reported jobs as started while they were still waiting for their pod.
         lost: jobs that lost their runner, by cause.
+        overturned: jobs that counted as on time in an earlier sample, and then missed the objective because their own
+            pod did not start. So ``on_time`` can be negative in a short period.
     """
 
     seconds: int = 0
@@ -70,6 +75,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     waiting: tuple[int, ...] = ()
     unseen: int = 0
     lost: LossCounts = ()
+    overturned: int = 0
 
     def __add__(self, more: "Sample") -> "Sample":
         """Return the sample of this period and the following one."""
@@ -89,12 +95,13 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
             more.waiting if more.seconds or more.waiting else self.waiting,
             self.unseen + more.unseen,
             add_waits(self.lost, more.lost),
+            self.overturned + more.overturned,
         )
 
     @property
     def approximate(self) -> bool:
         """Whether some queue times are estimated, or there was no data on jobs for minutes."""
-        return self.estimated > 0 or self.unseen >= 120
+        return self.estimated > 0 or self.unseen >= UNSEEN_MATTERS
 
     @property
     def started(self) -> int:

@@ -1,7 +1,8 @@
 """Keep samples and incidents in a store, in a fixed number of compressed parts.
 
 ``hour-N`` has the slots of one hour and ``day-N`` the hours of one day, each for all pools. The names repeat after a
-day and after ``KEPT_DAYS``, so that new parts replace old ones and nothing has to be deleted.
+day and after ``KEPT_DAYS``, so that new parts replace old ones and nothing has to be deleted. ``slot`` has the
+slot that is not finished, for reports and for the next process.
 """
 
 import asyncio
@@ -24,6 +25,7 @@ log = structlog.get_logger(__name__)
 
 INCIDENTS: Final = "incidents"
 CHORES: Final = "chores"
+OPEN_SLOT: Final = "slot"
 
 LARGEST: Final = 900_000
 """Bytes of one part, which must fit into a ConfigMap. Larger ones get longer steps."""
@@ -72,6 +74,15 @@ class Part(Struct):
         return _ROWS.decode(self.pools[pool]) if pool in self.pools else {}
 
 
+class Slot(Struct, frozen=True):
+    """The samples by pool of a period within one slot, and the switches that began in it."""
+
+    since: float
+    until: float
+    samples: dict[str, Sample]
+    marks: tuple[Mark, ...] = ()
+
+
 _ROWS = msgspec.msgpack.Decoder(Rows)
 
 
@@ -92,11 +103,38 @@ class Archive:
                     ring.key(at), await _aside(len(samples), _added, part, at - at % ring.step, samples)
                 )
 
-    async def fold(self, ring: Ring, since: float, until: float, take: Callable[[Part], None]) -> None:
-        """Call ``take`` with each part of a period, oldest first; only one of them is in memory at a time."""
+    async def fold(
+        self, ring: Ring, since: float, until: float, take: Callable[[Part], None], *, finished: bool = False
+    ) -> None:
+        """Call ``take`` with each part of a period, oldest first; only one of them is in memory at a time.
+
+        They include the slot that is not finished, unless only ``finished`` ones are asked for.
+        """
+        slot = None if finished else await self.open_slot()
         for start in ring.starts(since, until):
             part = await self._part(ring, start)
+            # A slot that was finished meanwhile is in the part already.
+            if slot is not None and max(start, part.until) <= slot.since < start + ring.span:
+                part.marks = [*part.marks, *slot.marks]
+                await _aside(len(slot.samples), _add, part, int(slot.since) // ring.step * ring.step, slot.samples)
             await _aside(len(part.pools), take, part)
+
+    async def open_slot(self) -> Slot | None:
+        """Return the unfinished slot as it was last saved."""
+        return unpacked(OPEN_SLOT, await self._store.archived(OPEN_SLOT), Slot)
+
+    async def save_open_slot(self, slot: Slot) -> None:
+        """Replace the unfinished slot."""
+        await self._store.archive(OPEN_SLOT, packed(slot))
+
+    async def finish_open_slot(self, now: float) -> Slot | None:
+        """Add the slot that an earlier leader left unfinished, and return the last period that it has recorded."""
+        slot = await self.open_slot()
+        if slot is not None and slot.samples:
+            await self.add(slot.since, slot.until, slot.samples, slot.marks)
+        # An older release may have run since, which saves only finished slots.
+        until = (await self._part(DAYS, int(now) // DAY * DAY)).until
+        return Slot(until, until, {}) if until > (slot.until if slot else 0.0) else slot
 
     async def incidents(self) -> tuple[JobIncident, ...]:
         """Return the stored incidents."""
@@ -131,12 +169,16 @@ async def _aside(pools: int, work: Callable[..., T], *arguments: object) -> T:
     return await asyncio.to_thread(work, *arguments) if pools > _MANY_POOLS else work(*arguments)
 
 
-def _added(part: Part, step_at: int, samples: Mapping[str, Sample]) -> bytes:
-    """Return a part with one more sample for each pool, packed."""
+def _add(part: Part, step_at: int, samples: Mapping[str, Sample]) -> None:
     for pool, sample in samples.items():
         rows = part.rows(pool)
         rows[step_at] = rows.get(step_at, NO_SAMPLE) + sample
         part.pools[pool] = Raw(msgspec.msgpack.encode(rows))
+
+
+def _added(part: Part, step_at: int, samples: Mapping[str, Sample]) -> bytes:
+    """Return a part with one more sample for each pool, packed."""
+    _add(part, step_at, samples)
     while len(data := packed(part)) > LARGEST and _halve(part):
         log.warning("history part too large, reducing its resolution", pools=len(part.pools), size=len(data))
     return data

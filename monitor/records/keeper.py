@@ -3,16 +3,27 @@
 import math
 from collections import deque
 from collections.abc import Mapping
-from typing import NamedTuple
 
 import structlog
 
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Store
-from monitor.model.records import NO_SAMPLE, NO_TREND, SLOT, Chore, JobIncident, Mark, PoolJobs, Records, Sample, Trend
+from monitor.model.records import (
+    NO_SAMPLE,
+    NO_TREND,
+    SLOT,
+    UNSEEN_MATTERS,
+    Chore,
+    JobIncident,
+    Mark,
+    PoolJobs,
+    Records,
+    Sample,
+    Trend,
+)
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, Intent
-from monitor.records.archive import DAYS, Archive, Part
+from monitor.records.archive import DAYS, Archive, Part, Slot
 from monitor.records.checklist import UNTESTED, Checklist
 from monitor.records.incidents import IncidentTracker
 from monitor.records.jobs import record_jobs
@@ -25,6 +36,9 @@ log = structlog.get_logger(__name__)
 SAVE_EVERY = 60.0
 """Seconds between two writes of an incident whose numbers change, and between two attempts after an error."""
 
+SAVE_SLOT_EVERY = 15.0
+"""Seconds between two writes of the unfinished slot, by which a report lags and which a crash loses."""
+
 FOLLOW_EVERY = 30.0
 """Seconds between two readings of the leader's incidents by a follower."""
 
@@ -33,13 +47,6 @@ MOST_UNSAVED = 12
 
 MOST_UNRECORDED = 1000
 """History entries that are kept likewise."""
-
-
-class _Slot(NamedTuple):
-    since: float
-    until: float
-    samples: Mapping[str, Sample]
-    marks: tuple[Mark, ...]
 
 
 class Keeper:
@@ -54,10 +61,13 @@ class Keeper:
         self._since: float | None = None
         self._at = 0.0
         self._switches: tuple[Intent, ...] = ()
-        self._slot: Mapping[str, Sample] = {}
+        self._slot: dict[str, Sample] = {}
+        self._slot_saved_at = -math.inf
+        self._continues = False  # whether the stored samples end where those of this process begin
+        self._other_leader = False
         self._totals: Mapping[str, Sample] = {}
         self._trends: Mapping[str, Trend] = {}
-        self._unsaved = deque[_Slot](maxlen=MOST_UNSAVED)
+        self._unsaved = deque[Slot](maxlen=MOST_UNSAVED)
         self._has_trends = False
         self._read_at: float | None = None
         self._followed = False
@@ -70,6 +80,7 @@ class Keeper:
     async def update(self, status: Status) -> Records:
         """Add one cycle and return the records."""
         await self._read(status)
+        self._note_leader(status)
         runners = runners_of(status)
         self._jobs = record_jobs(
             self._jobs, status.fleet, status.assessment, status.pools, status.switches, status.owed, runners
@@ -82,15 +93,24 @@ class Keeper:
         checklist = self._checklist.update(status, incidents)
         self._chores = tuple(chore for chore in checklist if chore.code == UNTESTED)
         if status.leader:
-            await self._write(status.at)
+            # Each write delays the next cycle, so a slow store gets only finished slots.
+            await self._write(status.at, open_slot=not status.snapshot.observer.store_seconds)
         since = status.at if self._since is None else self._since
         return Records(incidents, checklist, self._jobs, self._trends, int(since), self._slot, self._totals)
 
     async def flush(self) -> None:
         """Write the unfinished slot and the incidents; for the leader before it stops."""
         self._close_slot(leader=True)
-        self._saved_at = -math.inf
-        await self._write(self._at)
+        self._saved_at = self._slot_saved_at = -math.inf
+        await self._write(self._at, open_slot=True)
+
+    def _note_leader(self, status: Status) -> None:
+        """Begin a new slot after another leader, which has stored the time until now itself."""
+        if status.follows:
+            self._other_leader, self._continues = True, False
+        elif status.leader and self._other_leader:
+            self._other_leader = False
+            self._close_slot(leader=False)
 
     def _add(self, status: Status, step: Step) -> None:
         if self._since is None:
@@ -105,17 +125,34 @@ class Keeper:
         if since is None or not slot:
             return
         if leader:
-            marks = tuple(
-                Mark(one.id, one.kind, one.created_at, one.pools, one.source, one.target)
-                for one in self._switches
-                if one.created_at >= since
-            )
-            self._unsaved.append(_Slot(since, self._at, slot, marks))
+            self._unsaved.append(self._open_slot(since))
         self._trends = {
             name: with_sample(self._trends.get(name, NO_TREND), int(since), sample) for name, sample in slot.items()
         }
         self._totals = {name: self._totals.get(name, NO_SAMPLE) + sample for name, sample in slot.items()}
         self._since, self._slot = self._at, {}
+
+    def _open_slot(self, since: float) -> Slot:
+        marks = tuple(
+            Mark(one.id, one.kind, one.created_at, one.pools, one.source, one.target)
+            for one in self._switches
+            if one.created_at >= since
+        )
+        return Slot(since, self._at, self._slot, marks)
+
+    async def _continue_after_last_leader(self, since: float) -> None:
+        """Store the slot that the last leader left unfinished, and mark the time since then as unseen."""
+        last = await self._archive.finish_open_slot(self._at)
+        self._continues = True
+        if last is None:
+            return
+        if since < last.until <= self._at and not self._unsaved:
+            self._since = last.until  # else the archive would take the whole slot for a repeated one
+        gap = max(0, round(since - last.until))
+        for name, sample in self._slot.items():
+            # Jobs that were already late may have started in the gap, however short it was.
+            late = gap and last.samples.get(name, NO_SAMPLE).waiting
+            self._slot[name] = sample + Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap)
 
     async def _read(self, status: Status) -> None:
         """Read what other processes have stored: once, except that a follower rereads the incidents."""
@@ -147,7 +184,7 @@ class Keeper:
         await self._archive.fold(DAYS, objective_since(now), now, take)
         return trends
 
-    async def _write(self, now: float) -> None:
+    async def _write(self, now: float, *, open_slot: bool) -> None:
         if now < self._retry_at:
             return
         incidents = self._tracker.incidents
@@ -162,11 +199,22 @@ class Keeper:
             if self._entries:
                 await self._store.record(*self._entries)
                 self._entries.clear()
-            while self._unsaved:
-                await self._archive.add(*self._unsaved[0])
-                self._unsaved.popleft()
+            await self._write_samples(now, open_slot=open_slot)
         except MonitorError as error:
             self._failed("failed to write history", error, now)
+
+    async def _write_samples(self, now: float, *, open_slot: bool) -> None:
+        if self._since is None:
+            return
+        if not self._continues:
+            await self._continue_after_last_leader(self._unsaved[0].since if self._unsaved else self._since)
+        while self._unsaved:
+            slot = self._unsaved[0]
+            await self._archive.add(slot.since, slot.until, slot.samples, slot.marks)
+            self._unsaved.popleft()
+        if open_slot and not 0 <= now - self._slot_saved_at < SAVE_SLOT_EVERY:
+            await self._archive.save_open_slot(self._open_slot(self._since))
+            self._slot_saved_at = now
 
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:

@@ -18,5 +18,6 @@ def objective_doc(fleet: Fleet, pool: Pool, jobs: int, on_time: int, *, estimate
     within, percent = objective_seconds(fleet, pool), float(pool.policy.objective_percent)
     if not jobs:
         return ObjectiveDoc(within, percent, 0, None, None)
+    on_time = max(0, on_time)  # see ``Sample.overturned``
     achieved, met = math.floor(10_000 * on_time / jobs) / 100, 100 * on_time >= percent * jobs
     return ObjectiveDoc(within, percent, jobs, achieved, met, estimated)

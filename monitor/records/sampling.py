@@ -18,6 +18,7 @@ from monitor.model.losses import LossCounts, RunnerLoss, count_losses
 from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
 from monitor.model.status import Status
 from monitor.records.jobs import BEHIND, shows_queue
+from monitor.records.late_job_pods import LateJobPods
 from monitor.records.objective import objective_seconds
 from monitor.records.usage import Runners
 
@@ -48,6 +49,7 @@ class _Jobs(NamedTuple):
     waits: tuple[int, ...]
     estimated: bool
     ended: JobCounts | None
+    overturned: int = 0
 
 
 class Sampler:
@@ -59,6 +61,7 @@ class Sampler:
         self._github: Mapping[str, GitHubObservation] = {}
         self._listed_at: dict[str, float] = {}
         self._full_since: dict[str, float] = {}
+        self._late_pods = LateJobPods()
         self._losses: dict[str, tuple[RunnerLoss, ...]] = {}
 
     def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> Step:
@@ -67,7 +70,8 @@ class Sampler:
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
         samples, failed = {}, {}
         for pool in status.fleet.pools.values():
-            jobs = {member.name: self._jobs(status, member) for member in pool.members}
+            objective = objective_seconds(status.fleet, pool)
+            jobs = {member.name: self._with_late_pods(status, member, objective, seconds) for member in pool.members}
             failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
             lost = count_losses(loss for member in pool.members for loss in self._new_losses(status, member))
             samples[pool.name] = _sample(status, pool, records[pool.name], runners, seconds, jobs.values(), lost)
@@ -82,6 +86,16 @@ class Sampler:
             return ()
         self._losses[member.name], known = losses, {loss.runner for loss in before}
         return [loss for loss in losses if loss.runner not in known and loss.at >= status.snapshot.observer.started_at]
+
+    def _with_late_pods(self, status: Status, member: Member, objective: int, seconds: int) -> _Jobs:
+        """Return a member's jobs, with those that have just missed the objective while waiting for their own pod."""
+        jobs = self._jobs(status, member)
+        late = self._late_pods.step(status, member, _on_time(jobs.waits, objective), objective, seconds)
+        if not any(late):
+            return jobs
+        # Estimates count no start while job pods are pending. GitHub's sample leaves out other repositories.
+        missed = tuple(late.uncounted * count for count in waited(objective + 1)) if jobs.estimated else ()
+        return jobs._replace(waits=add_waits(jobs.waits, missed), overturned=late.counted)
 
     def _jobs(self, status: Status, member: Member) -> _Jobs:
         """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
@@ -166,10 +180,11 @@ def _sample(
     ]
     objective, sampled = objective_seconds(status.fleet, pool), not all(own.estimated for own in jobs)
     held = any(found.held for member in pool.members if (found := runners.get(member.name)))
+    overturned = sum(own.overturned for own in jobs)
     return Sample(
         seconds=seconds,
         waits=waits,
-        on_time=sum(waits[: WAITS.index(objective) + 1]) if waits else 0,
+        on_time=_on_time(waits, objective) - overturned,
         estimated=sum(sum(own.waits) for own in jobs if own.estimated) if waits else 0,
         queued=record.queued,
         oldest=round(record.oldest(status.at) or 0.0),
@@ -182,7 +197,12 @@ def _sample(
         waiting=_overdue(status, pool, record, objective, sampled=sampled),
         unseen=seconds if held or (sampled and _queues(status, pool) is None) else 0,
         lost=lost,
+        overturned=overturned,
     )
+
+
+def _on_time(waits: tuple[int, ...], objective: int) -> int:
+    return sum(waits[: WAITS.index(objective) + 1]) if waits else 0
 
 
 def _queues(status: Status, pool: Pool) -> list[QueuedJobs] | None:

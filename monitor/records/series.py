@@ -50,9 +50,9 @@ async def series(
         if step >= DAYS.step:
             take_rows(part)
 
-    await archive.fold(DAYS, since, now, take_day)
+    await archive.fold(DAYS, since, now, take_day, finished=True)
     if step < DAYS.step:
-        await archive.fold(HOURS, since, now, take_rows)
+        await archive.fold(HOURS, since, now, take_rows, finished=True)
     if pool.name in records.slot and stored_until // SLOT <= records.slot_at // SLOT:
         add(records.slot_at, records.slot[pool.name])
     total = sum(rows.values(), NO_SAMPLE)

@@ -12,7 +12,8 @@ P95 = 0.95
 def with_sample(trend: Trend, at: int, sample: Sample) -> Trend:
     """Return a trend with a sample that began ``at``; samples come in the order of their times."""
     hour_at, day = at - at % HOUR, at - at % DAY
-    if not (sample.waits or sample.waiting or sample.approximate or (trend.hour.waiting and sample.seconds)):
+    has_news = sample.waits or sample.waiting or sample.overturned or sample.approximate
+    if not (has_news or (trend.hour.waiting and sample.seconds)):
         return trend
     times = Sample(seconds=sample.seconds, waits=sample.waits, oldest=sample.oldest, waiting=sample.waiting)
     hour = (trend.hour if trend.hour_at == hour_at else NO_SAMPLE) + times

@@ -121,7 +121,8 @@ class JobPodReader:
             corrected = not_running(affected[key], waiting, reader.clock.now())
             held = affected[key].running - corrected.running
             if held and any(now - pod.created_at >= SHORT for pod in waiting):
-                affected[key] = replace(corrected, held=held, job_started_at=known.started_at)
+                since = tuple(pod.created_at + round(reader.clock.now() - now) for pod in waiting)  # by our clock
+                affected[key] = replace(corrected, held=held, job_started_at=known.started_at, held_since=since)
                 troubles += known.troubles
         corrected_sets = tuple(affected.get((one.namespace, one.name), one) for one in sets) if troubles else sets
         return Recount(corrected_sets, tuple(troubles), listed.gaps)
