@@ -79,7 +79,7 @@ class Daemon:
         self._base = Runtime(seams, clock, store, lease)
         self._components = Components.of(settings, self._base)
         self.webhooks = dict(self._components.probes.webhooks)
-        self.jobs = JobLookup(seams, clock)
+        self.jobs = JobLookup(seams, clock, store)
         self.board = Board(tuple(self.targets))
         self._polled: dict[str, float] = {}
         self._cycle = Cycle(settings.fleet, self.board, store, lease, self._components.reconciler, clock, self._report)

@@ -130,7 +130,8 @@ class Archive:
     async def finish_open_slot(self, now: float) -> Slot | None:
         """Add the slot that an earlier leader left unfinished, and return the last period that it has recorded."""
         slot = await self.open_slot()
-        if slot is not None and slot.samples:
+        # The parts of an older one may have been reused.
+        if slot is not None and slot.samples and slot.since > now - DAY:
             await self.add(slot.since, slot.until, slot.samples, slot.marks)
         # An older release may have run since, which saves only finished slots.
         until = (await self._part(DAYS, int(now) // DAY * DAY)).until

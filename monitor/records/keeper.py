@@ -149,10 +149,11 @@ class Keeper:
         if since < last.until <= self._at and not self._unsaved:
             self._since = last.until  # else the archive would take the whole slot for a repeated one
         gap = max(0, round(since - last.until))
-        for name, sample in self._slot.items():
+        for name in self._jobs:
             # Jobs that were already late may have started in the gap, however short it was.
             late = gap and last.samples.get(name, NO_SAMPLE).waiting
-            self._slot[name] = sample + Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap)
+            unseen = Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap)
+            self._slot[name] = self._slot.get(name, NO_SAMPLE) + unseen
 
     async def _read(self, status: Status) -> None:
         """Read what other processes have stored: once, except that a follower rereads the incidents."""

@@ -69,12 +69,14 @@ class Sampler:
         now, longest = int(status.at), round(LONGEST_STEP * status.fleet.timing.cycle)
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
         samples, failed = {}, {}
+        whole_queues = {name for name, seen in status.snapshot.github.items() if _queue_is_whole(seen)}
         for pool in status.fleet.pools.values():
             objective = objective_seconds(status.fleet, pool)
             jobs = {member.name: self._with_late_pods(status, member, objective, seconds) for member in pool.members}
             failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
             lost = count_losses(loss for member in pool.members for loss in self._new_losses(status, member))
-            samples[pool.name] = _sample(status, pool, records[pool.name], runners, seconds, jobs.values(), lost)
+            record = records[pool.name]
+            samples[pool.name] = _sample(status, pool, record, runners, seconds, jobs.values(), lost, whole_queues)
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
         return Step(seconds, samples, failed)
 
@@ -167,6 +169,7 @@ def _sample(
     seconds: int,
     jobs: Collection[_Jobs],
     lost: LossCounts,
+    whole_queues: Collection[str],
 ) -> Sample:
     waits: tuple[int, ...] = ()
     for own in jobs:
@@ -195,7 +198,7 @@ def _sample(
         failed=sum(own.failed for own in ended) if ended else None,
         overflow_seconds=seconds if state is not None and state.overflow else 0,
         waiting=_overdue(status, pool, record, objective, sampled=sampled),
-        unseen=seconds if held or (sampled and _queues(status, pool) is None) else 0,
+        unseen=seconds if held or (sampled and pool.connection not in whole_queues) else 0,
         lost=lost,
         overturned=overturned,
     )
@@ -203,6 +206,14 @@ def _sample(
 
 def _on_time(waits: tuple[int, ...], objective: int) -> int:
     return sum(waits[: WAITS.index(objective) + 1]) if waits else 0
+
+
+def _queue_is_whole(seen: GitHubObservation) -> bool:
+    """Return whether GitHub's queue was read completely. One pool's long queue can use up the requests for all."""
+    if seen.queue is None:
+        return False
+    # Webhooks report every start, also while they don't know all queued jobs yet.
+    return bool(seen.feed and seen.feed.by_scale_set) or not any(queue.partial for queue in seen.queue.values())
 
 
 def _queues(status: Status, pool: Pool) -> list[QueuedJobs] | None:
