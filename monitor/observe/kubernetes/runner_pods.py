@@ -4,11 +4,12 @@ Since Kubernetes 1.26, the component that ends a pod first sets the condition ``
 disruption conditions" in the Kubernetes docs). The kubelet sets none for a pod that exceeds its own limits.
 """
 
+from dataclasses import replace
 from sys import intern
 from typing import NamedTuple
 
 from monitor.model.kubernetes import RUNNER_CONTAINER
-from monitor.model.losses import LossCause
+from monitor.model.losses import DEAD_NODE, LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.runners import Runner, pending_pod
@@ -79,6 +80,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     silent_node = cause is LossCause.NODE_GONE and decode.node_lost(status)
     clean_exit = exit_state is not None and exit_state.exit_code == 0
     ran = state.running or exit_state
+    node = clean((source.spec.node_name if source.spec else None) or "")
     silent = state.running is not None and decode.node_lost(status)
     return RunnerPod(
         namespace=intern(metadata.namespace),
@@ -91,17 +93,24 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         # The kubelet reports its reason only when all containers have stopped.
         ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
         finished=clean_exit and not 0 <= (exited_at or now) - since <= INTERRUPTED_WITHIN,
-        waiting=pending_pod(source, now) if status.phase == "Running" and state.waiting is not None else None,
+        waiting=_not_running(source, state, node, now) if status.phase == "Running" else None,
         uid=metadata.uid,
         deleting=metadata.deletion_timestamp is not None,
         clean_exit=clean_exit,
-        node=clean((source.spec.node_name if source.spec else None) or ""),
+        node=node,
         created_at=epoch(metadata.creation_timestamp),
         scheduled_at=_since(status, "PodScheduled", "True"),
         container_at=epoch(ran.started_at) if ran else None,
         exited_at=exited_at,
         silent_since=_since(status, "Ready", "False") if silent else None,
     )
+
+
+def _not_running(source: api_types.Pod, state: api_types.State, node: str, now: float) -> Runner | None:
+    """Return why the runner of a pod in phase Running does not run; None if it does."""
+    if state.running is not None and source.status is not None and decode.node_lost(source.status):
+        return replace(pending_pod(source, now), reason=DEAD_NODE, message=f"node {node} is not responding")
+    return pending_pod(source, now) if state.waiting is not None else None
 
 
 def _since(status: api_types.PodStatus, kind: str, value: str) -> float | None:

@@ -40,6 +40,9 @@ NOT_WATCHED = "jobs that lose their runner may not be noticed"
 MOST_KEPT = 500
 """Most losses that are kept per scale set."""
 
+_JOB_ENDS_AFTER = 600.0
+"""Seconds after which GitHub has ended the job of a runner that it can't reach."""
+
 _FIRST_WAIT = 2.0
 """Seconds that the first poll waits for the list, for commands that poll only once."""
 
@@ -62,7 +65,7 @@ class _Pods:
         count: Callable[[RunnerPod, Run | None], None],
     ) -> None:
         self.watch = Watch(transport, clock, _PODS, namespace, self)
-        self.waiting: dict[Key, Runner] = {}
+        self.waiting: dict[Key, RunnerPod] = {}
         self._lives = lives
         self._count = count
         self._runs: dict[Key, Run] = {}  # of each disturbed runner that had a job
@@ -88,7 +91,7 @@ class _Pods:
             self._lives.see_pod(item, deleted=deleted, prompt=prompt)
         self.waiting.pop(key, None)
         if item.waiting is not None and not deleted:
-            self.waiting[key] = item.waiting
+            self.waiting[key] = item
         if item.started and key not in self._counted:
             if item.cause is not None and key not in self._runs and (run := await self._run_of(item)):
                 self._runs[key] = run
@@ -130,7 +133,7 @@ class RunnerWatch:
         self._unwatched = len(namespaces) - MOST_NAMESPACES
         self._ends: dict[Key, RunnerEnds] = {}
 
-    async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], _: float) -> Recount:
+    async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], cluster_now: float) -> Recount:
         """Keep the watches running, and count a runner as pending while its container does not run. Never raises."""
         now = reader.clock.now()
         installed = {(one.namespace, one.scale_set) for one in sets}
@@ -145,7 +148,10 @@ class RunnerWatch:
         waiting: dict[Key, list[Runner]] = defaultdict(list)
         for pods in self._namespaces:
             for key, pod in pods.waiting.items() if pods.watch.version else ():
-                waiting[owner_key(*key)].append(pod)
+                # Until GitHub ends the job on a silent node, ARC wants a runner for it, and no other job lacks one.
+                has_job = pod.silent_since is not None and cluster_now - pod.silent_since < _JOB_ENDS_AFTER
+                if pod.waiting is not None and not has_job:
+                    waiting[owner_key(*key)].append(pod.waiting)
         if not waiting:
             return Recount(sets, (), self._gaps())
         troubles: list[RunnerTrouble] = []

@@ -24,6 +24,7 @@ from monitor.model.kubernetes import (
     RunnerSet,
     RunnerTrouble,
 )
+from monitor.model.losses import DEAD_NODE
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
 from monitor.observe.kubernetes.failures import Failure
@@ -511,8 +512,11 @@ def not_running(one: RunnerSet, pods: Sequence[Runner], now: float) -> RunnerSet
     """Return a set with the runners of these pods counted as pending; ``now`` is the time of the poll."""
     if not (count := min(len(pods), one.running)):
         return one
-    since = min(one.queued_since or math.inf, *(pod.created_at for pod in pods))
-    return replace(one, running=one.running - count, pending=one.pending + count, queued_since=since, counted_at=now)
+    corrected = replace(one, running=one.running - count, pending=one.pending + count)
+    # A runner on a dead node was created for an earlier job, so its age is no job's queue time.
+    if not (created := [pod.created_at for pod in pods if pod.reason != DEAD_NODE]):
+        return corrected
+    return replace(corrected, queued_since=min(one.queued_since or math.inf, *created), counted_at=now)
 
 
 def _key(one: RunnerSet) -> Key:
