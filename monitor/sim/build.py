@@ -15,6 +15,7 @@ from monitor.sim.cluster import expired
 from monitor.sim.dispatch import VARIABLE
 from monitor.sim.faults.group import ALL
 from monitor.sim.github import GitHub
+from monitor.sim.jobs import Repository
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import Seconds, TrafficPart
 from monitor.sim.world import World
@@ -88,6 +89,7 @@ def build_world(
     nodes: Mapping[str, NodesPart] | None = None,
     limits: Mapping[str, int] | None = None,
     local_pools: Mapping[str, str] | None = None,
+    local_pools_share_group: bool = False,
     pace: float = 1.0,
     seed: int = 0,
     url: str = "https://github.example/acme",
@@ -112,6 +114,7 @@ def build_world(
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
         limits: overrides of ``max_runners``, by ``pool@cluster``, pool or cluster, in this order.
         local_pools: additional pools by name, each in only the given cluster and with its own open runner group.
+        local_pools_share_group: they are in their cluster's runner group instead, with the other pools.
         pace: speed of simulated time relative to the clock.
         seed: of the random numbers.
         url: the organisation's URL.
@@ -129,9 +132,7 @@ def build_world(
             if autoscaled := nodes.get(cluster, nodes.get(ALL)):
                 arc.autoscale(autoscaled)
             group = group_name(cluster, layout)
-            if world.github.groups.named(group) is None:
-                serves = layout not in _WITH_STANDBY or cluster in serving
-                world.github.add_group(group, known if serves else (canary,))
+            _ensure_group(world, group, known if layout not in _WITH_STANDBY or cluster in serving else (canary,))
             for pool in pools:
                 own = (limits[key] for key in (member_name(pool, cluster), pool, cluster) if key in limits)
                 arc.install(
@@ -149,10 +150,16 @@ def build_world(
         elif interval:
             world.add_workload(pool, tuple(repositories), interval=interval, duration=duration, runs_on=runs_on)
     for pool, cluster in (local_pools or {}).items():
-        world.github.add_group(group_name(pool), known)
-        world.arcs[cluster].install(pool, group_name(pool), max_runners=max_runners, runner_image=runner_image)
+        group = group_name(cluster, layout) if local_pools_share_group else group_name(pool)
+        _ensure_group(world, group, known)
+        world.arcs[cluster].install(pool, group, max_runners=max_runners, runner_image=runner_image)
         world.add_workload(pool, tuple(repositories), interval=interval or _LOCAL_INTERVAL, duration=duration)
     return world
+
+
+def _ensure_group(world: World, name: str, repositories: tuple[Repository, ...]) -> None:
+    if world.github.groups.named(name) is None:
+        world.github.add_group(name, repositories)
 
 
 def _variable(world: World, pool: str, cluster: str) -> tuple[str]:

@@ -59,6 +59,7 @@ class FleetPart(_Part, frozen=True, kw_only=True):
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
         limits: overrides of ``max_runners``, by ``pool@cluster``, pool or cluster.
         local_pools: additional pools by name, each in only the given cluster and with its own runner group.
+        local_pools_share_group: they are in their cluster's runner group instead, with the other pools.
         webhooks: GitHub sends the daemon a webhook for every change of a job.
     """
 
@@ -79,6 +80,7 @@ class FleetPart(_Part, frozen=True, kw_only=True):
     nodes: dict[str, NodesPart] = {}
     limits: dict[str, Annotated[int, msgspec.Meta(ge=0)]] = {}
     local_pools: dict[str, str] = {}
+    local_pools_share_group: bool = False
     webhooks: bool = False
 
     @property
@@ -313,6 +315,7 @@ def world_arguments(fleet: FleetPart) -> dict[str, Any]:
         "nodes": fleet.nodes,
         "limits": fleet.limits,
         "local_pools": fleet.local_pools,
+        "local_pools_share_group": fleet.local_pools_share_group,
     }
 
 
@@ -323,10 +326,8 @@ def laid_over(base: Mapping[str, Any], fleet: FleetPart, speed: float = 1.0) -> 
     }
     implied: dict[str, Any] = {"defaults": _faster(fleet.policy, speed), "pools": {}}
     for pool, cluster in fleet.local_pools.items():
-        implied["pools"][pool] = {
-            "mode": "observe",
-            "members": [{"cluster": cluster, "runner_group": group_name(pool)}],
-        }
+        group = group_name(cluster, fleet.layout) if fleet.local_pools_share_group else group_name(pool)
+        implied["pools"][pool] = {"members": [{"cluster": cluster, "runner_group": group}]}
     if fleet.webhooks:
         implied["webhook"] = {"secret_file": WEBHOOK_SECRET_FILE}
     return _merged(_merged(base, implied), own)

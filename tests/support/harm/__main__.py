@@ -10,7 +10,7 @@ from pathlib import Path
 
 import structlog
 from support.e2e.rig import START
-from support.harm.hours import hour, with_recommended
+from support.harm.hours import hour, one_pool_hour, with_recommended
 from support.harm.play import Comparison, compare
 
 from monitor.config.units import parse_duration
@@ -25,18 +25,19 @@ _RECOMMENDED = "+"
 def main() -> int:
     parser = argparse.ArgumentParser(prog="make harm HARM=", description=__doc__)
     parser.add_argument(
-        "names", nargs="*", help="scenario ids (ID+ for the recommended settings), paths, or SEED:NUMBER"
+        "names", nargs="*", help="scenario ids (ID+ for the recommended settings), paths, or SEED:NUMBER[:one-pool]"
     )
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--hours", type=int, default=300, help="number of random hours, if no names are given")
     parser.add_argument("--explain", action="store_true", help="print gates, states and decisions as they change")
     parser.add_argument("--files", action="store_true", help="play every scenario file with the recommended settings")
+    parser.add_argument("--jobs", type=int, help="number of processes; by default one for each core")
     options = parser.parse_args()
     files = [f"{name}{_RECOMMENDED}" for name in library() if not named(name).expect.refused] if options.files else []
     names = options.names or files or [f"{options.seed}:{number}" for number in range(options.hours)]
     _prepare()
     results = []
-    with ProcessPoolExecutor(initializer=_prepare) as pool:
+    with ProcessPoolExecutor(options.jobs, initializer=_prepare) as pool:
         played = map(_explained, names) if options.explain else pool.map(_played, names)
         for name, result in zip(names, played, strict=True):
             results.append(result)
@@ -60,7 +61,10 @@ def _scenario(name: str) -> Scenario:
     if name.endswith(_RECOMMENDED):
         return with_recommended(named(name.removesuffix(_RECOMMENDED)))
     seed, _, number = name.partition(":")
-    return hour(int(seed), int(number)) if seed.isdecimal() and number.isdecimal() else named(name)
+    number, _, variant = number.partition(":")
+    if not (seed.isdecimal() and number.isdecimal()):
+        return named(name)
+    return (one_pool_hour if variant == "one-pool" else hour)(int(seed), int(number))
 
 
 def _played(name: str, look=None) -> Comparison:
@@ -71,7 +75,7 @@ def _played(name: str, look=None) -> Comparison:
 def _explained(name: str) -> Comparison:
     scenario, printed = _scenario(name), {}
     began = START + parse_duration(scenario.settle)
-    print(*(f"{event.at:5.0f} s  {event.text}" for event in scenario.events), "", sep="\n")
+    print(scenario.fleet, *(f"{event.at:5.0f} s  {event.text}" for event in scenario.events), "", sep="\n")
 
     def show(status: Status, subject: str, state: str, detail: str = "") -> None:
         if printed.get(subject) != state:
@@ -87,6 +91,8 @@ def _explained(name: str) -> Comparison:
                 blocks = ", ".join(block.code for block in step.blocks) if step else ""
                 if step and (step.source or step.target):
                     show(status, subject, f"{step.kind.word} {step.code} [{blocks}]", step.sentence)
+        for switch in status.running:
+            show(status, switch.id, f"{switch.kind} {switch.phase}")
         show(status, "headline", headline(status).title)
 
     return _played(name, look)

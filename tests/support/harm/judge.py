@@ -2,20 +2,31 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
+from monitor.sim.build import variable_name
+from monitor.sim.dispatch import VARIABLE
 from monitor.sim.jobs import HELD, Job
 from monitor.sim.world import World
 
 WAIT_FACTOR, WAIT_MARGIN = 1.25, 30.0
-"""With the daemon, jobs may wait a quarter longer plus 30 job-minutes: room for bad luck and for the time to react."""
+"""With the daemon, jobs may wait a quarter longer plus 30 job-minutes: room for bad luck and for the time to react.
+
+The limit applies to each pool, and to all pools together.
+"""
 
 FAILURE_MARGIN, FAILURE_SHARE = 3, 0.1
 """More failures are harm if they exceed both margins. The share matters because more jobs end when more can run."""
 
 LOST_AFTER = 600.0
 """Seconds after which a cancelled job without another attempt is lost."""
+
+DELAYED = 60.0
+"""Seconds after which a job counts as delayed, as the manual defines it."""
+
+LINGERS_AFTER = 960.0
+"""Seconds without a fault or a delay after which a temporary step must have ended; the manual allows 15 minutes."""
 
 JobKey = tuple[str, float, str, int]
 """Identifies a job in both plays: labels, creation time, name, and a number among equal ones."""
@@ -26,7 +37,7 @@ class Totals:
     """What users got.
 
     Attributes:
-        minutes: job-minutes waited, each job from its first attempt.
+        minutes: job-minutes waited, each job from its first attempt; ``exempt`` of them are an operator's doing.
         ended: jobs that ran to an end, of which ``failed`` failed.
         twice: jobs that started in more than one attempt.
         lost: jobs that were cancelled, not by their author, and never re-run.
@@ -37,6 +48,16 @@ class Totals:
     failed: int
     twice: int
     lost: int
+    exempt: float = 0.0
+
+
+@dataclass(frozen=True)
+class Exemption:
+    """A period in which an operator's command or setting forbids a remedy for some pools."""
+
+    pools: Collection[str]
+    since: float = -math.inf
+    until: float = math.inf
 
 
 @dataclass(frozen=True)
@@ -83,28 +104,40 @@ class JobLog:
             job.duration = self.durations[key] = self._planned.get(key, job.duration)
         attempts[job.attempt] = job
 
-    def totals(self, *, reruns_lost: bool = False) -> Totals:
-        """Return the totals until now. With ``reruns_lost``, the operator wants interrupted jobs to run again."""
-        jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
+    def totals(
+        self,
+        pools: Sequence[str] = ("",),
+        *,
+        only: str | None = None,
+        exemptions: Sequence[Exemption] = (),
+        reruns_lost: bool = False,
+    ) -> Totals:
+        """Return the totals until now, of all ``pools`` or ``only`` one.
+
+        With ``reruns_lost``, the operator wants interrupted jobs to run again.
+        """
+        jobs = [attempts for attempts in self._jobs() if only in {None, _pool(attempts[0], pools)}]
+        waits, now = [_wait(attempts, pools) for attempts in jobs], self._world.now
         ran = [last for *_, last in jobs if last.started_at is not None and last.completed_at is not None]
         return Totals(
-            minutes=sum(map(self._waited, jobs)) / 60,
+            minutes=sum(min(wait.until, now) - wait.since for wait in waits) / 60,
             ended=len(ran),
             failed=sum(job.conclusion == "failure" for job in ran),
             twice=sum(_starts(attempts, reruns_lost) > 1 for attempts in jobs),
             lost=sum(self._lost(last) for *_, last in jobs),
+            exempt=sum(exempt_seconds(wait, exemptions, now) for wait in waits) / 60,
         )
 
     def waits(self, pools: Sequence[str]) -> list[Wait]:
-        """Return the wait of each job. One that asks for further labels belongs to the first pool."""
-        jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
+        """Return the wait of each job."""
+        jobs = self._jobs()
         # The attempts after an interrupted one wait again.
         jobs += [own[number + 1 :] for own in jobs for number, job in enumerate(own[:-1]) if job.interrupted]
         jobs += [[canary] for canary in self._canaries.values()]
         return [_wait(attempts, pools) for attempts in jobs]
 
-    def _waited(self, attempts: list[Job]) -> float:
-        return min(_end_of_wait(attempts), self._world.now) - attempts[0].queued_at
+    def _jobs(self) -> list[list[Job]]:
+        return [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
 
     def _lost(self, job: Job) -> bool:
         cancelled = job.conclusion == "cancelled" and job.withdrawn_at is None
@@ -121,21 +154,33 @@ def _end_of_wait(attempts: list[Job]) -> float:
     return min(ends, default=math.inf)
 
 
+def _pool(job: Job, pools: Sequence[str]) -> str:
+    """Return the pool that a job asks for, by label or by variable. One with other labels belongs to the first."""
+    for pool in sorted(pools, key=len, reverse=True):
+        if any(label.startswith(pool) for label in job.labels) or VARIABLE + variable_name(pool) in job.runs_on:
+            return pool
+    return pools[0]
+
+
 def _wait(attempts: list[Job], pools: Sequence[str]) -> Wait:
     job = attempts[0]
-    pool = next((pool for pool in pools if any(label.startswith(pool) for label in job.labels)), pools[0])
-    return Wait(pool, job.queued_at, _end_of_wait(attempts), not job.canary and "self-hosted" not in job.labels)
+    routable = not job.canary and "self-hosted" not in job.labels
+    return Wait(_pool(job, pools), job.queued_at, _end_of_wait(attempts), routable)
 
 
-def harm(ours: Totals, alone: Totals, *, restricted: bool = False) -> list[str]:
-    """Return how users are worse off with the daemon (``ours``) than without it; empty if they are not.
+def exempt_seconds(wait: Wait, exemptions: Sequence[Exemption], now: float) -> float:
+    """Return the part of a wait from the first exemption on. A job that was held up stays behind when that ends."""
+    until = min(wait.until, now)
+    covering = (one for one in exemptions if wait.pool in one.pools and one.since < until and wait.since < one.until)
+    return until - min((max(wait.since, one.since) for one in covering), default=until)
 
-    Args:
-        restricted: an operator's command or setting forbids a remedy, so longer waits are not the daemon's doing.
-    """
+
+def harm(ours: Totals, alone: Totals) -> list[str]:
+    """Return how users are worse off with the daemon (``ours``) than without it; empty if they are not."""
     found = []
-    if not restricted and ours.minutes > alone.minutes * WAIT_FACTOR + WAIT_MARGIN:
-        found.append(f"jobs waited {ours.minutes:.0f} minutes, and {alone.minutes:.0f} without the daemon")
+    waited, usually = (totals.minutes - totals.exempt for totals in (ours, alone))
+    if waited > usually * WAIT_FACTOR + WAIT_MARGIN:
+        found.append(f"jobs waited {waited:.0f} minutes, and {usually:.0f} without the daemon")
     share, usual = (totals.failed / max(1, totals.ended) for totals in (ours, alone))
     if ours.failed > alone.failed + FAILURE_MARGIN and share > usual + FAILURE_SHARE:
         found.append(f"{ours.failed} jobs failed, and {alone.failed} without the daemon")
@@ -144,3 +189,33 @@ def harm(ours: Totals, alone: Totals, *, restricted: bool = False) -> list[str]:
     if ours.lost > alone.lost:
         found.append(f"{ours.lost} jobs were lost, and {alone.lost} without the daemon")
     return found
+
+
+def harm_by_pool(
+    ours: JobLog, alone: JobLog, pools: Sequence[str], exemptions: Sequence[Exemption], *, reruns_lost: bool
+) -> list[str]:
+    """Return the harm to all pools together and to each one, so that one's gain can't pay for another's loss."""
+    found = []
+    for only in (None, *pools) if len(pools) > 1 else (None,):
+        totals = (log.totals(pools, only=only, exemptions=exemptions, reruns_lost=reruns_lost) for log in (ours, alone))
+        found += [f"{only}: {text}" if only else text for text in harm(*totals)]
+    return found
+
+
+def lingering(steps: Mapping[str, float], waits: Sequence[Wait], healthy_since: float, now: float) -> list[str]:
+    """Return the temporary steps that have outlasted their cause. They cost money or capacity before any job waits.
+
+    Args:
+        steps: since when each overflow or load shedding has been in place.
+        waits: of all jobs.
+        healthy_since: when the last fault was cleared.
+        now: the end of the play.
+    """
+    delayed_until = max(
+        (wait.until for wait in waits if min(wait.until, now) - wait.since > DELAYED), default=-math.inf
+    )
+    return [
+        f"{step} has not ended, although all jobs have started on time for {LINGERS_AFTER / 60:.0f} minutes"
+        for step, since in steps.items()
+        if now - max(since, healthy_since, delayed_until) > LINGERS_AFTER
+    ]

@@ -1,5 +1,6 @@
 """Play a scenario with and without the daemon, on the same jobs, and judge both of its promises."""
 
+import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -7,20 +8,22 @@ from pathlib import Path
 from support.e2e.parts import DirectClient, NoForecasts
 from support.e2e.play import ScenarioRig, happen, play, run_until
 from support.e2e.rig import START
-from support.harm.judge import JobLog, Totals, harm
+from support.harm.exemptions import exemptions
+from support.harm.judge import JobLog, Totals, harm_by_pool, lingering
 from support.truth.judge import ActualEvents, contradictions
 from support.truth.witness import PAGERDUTY, Witness, hidden_periods
 
 from monitor.config.units import parse_duration
 from monitor.daemon.components import Seams
 from monitor.demo.scenario import Scenario
-from monitor.model.fleet import Order, Overflow
 from monitor.model.status import Status
+from monitor.model.switch import SwitchKind
 
 AFTERMATH = 1200.0
 """Seconds for which both worlds run beyond the scenario's end, so that a closed gate has time to do harm."""
 
-_RESTRICTING = frozenset({"pause", "drain", "failover", "switchover"})
+_HARMLESS = frozenset({"assignment_race"})
+"""Faults that only choose how GitHub behaves, and keep no member from running jobs."""
 
 
 class LoggedRig(ScenarioRig):
@@ -75,10 +78,14 @@ async def compare_played(
     """Continue a scenario that was played to its end, and compare it with a play without the daemon."""
     NoForecasts.given_to(rig.daemon)
     await run_until(rig, rig.clock.now() + AFTERMATH, look)
-    ours = rig.log.totals(reruns_lost=bool(rig.settings.rescue.lost_jobs))
-    alone = await _without_daemon(scenario, rig)
-    untrue = contradictions(rig.witness.said, happened(scenario, rig))
-    return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)), untrue)
+    alone, fleet = await _without_daemon(scenario, rig), rig.settings.fleet
+    reruns_lost = bool(rig.settings.rescue.lost_jobs)
+    exempt = exemptions(fleet, scenario.events, START + parse_duration(scenario.settle))
+    harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, reruns_lost=reruns_lost)
+    actual = happened(scenario, rig)
+    harm += lingering(_temporary_steps(rig.status), actual.waits, _healthy_since(scenario), rig.clock.now())
+    untrue = contradictions(rig.witness.said, actual)
+    return Comparison(rig.log.totals(reruns_lost=reruns_lost), alone.totals(), harm, untrue)
 
 
 def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
@@ -88,7 +95,30 @@ def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
     return ActualEvents(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
 
 
-async def _without_daemon(scenario: Scenario, played: LoggedRig) -> Totals:
+def _temporary_steps(status: Status) -> dict[str, float]:
+    """Return since when each overflow and load shedding has been in place.
+
+    A repeated step may last for an hour, and a fenced member that was reopened for as long as the standby is too small.
+    Both are left out.
+    """
+    steps = {}
+    for pool, state in status.pools.items():
+        for kind, in_place in ((SwitchKind.OVERFLOW, state.overflow), (SwitchKind.SHED, state.shed)):
+            began = [switch.created_at for switch in status.switches if switch.kind is kind and pool in switch.pools]
+            if in_place and len(began) == 1 and not state.all_fences:
+                steps[f"{pool}: {kind}"] = began[0]
+    return steps
+
+
+def _healthy_since(scenario: Scenario) -> float:
+    """Return when the last fault was cleared; infinite if one never was, or if an operator had a hand in the gates."""
+    last = {event.what: event for event in scenario.events if event.does != "daemon" and event.what not in _HARMLESS}
+    if any(event.does != "clear" for event in last.values()):
+        return math.inf
+    return START + parse_duration(scenario.settle) + max((event.at for event in last.values()), default=0.0)
+
+
+async def _without_daemon(scenario: Scenario, played: LoggedRig) -> JobLog:
     folder = played.folder / "without-daemon"
     folder.mkdir()
     rig = ScenarioRig(folder, fleet=scenario.fleet)
@@ -99,11 +129,4 @@ async def _without_daemon(scenario: Scenario, played: LoggedRig) -> Totals:
             rig.clock.advance(began + event.at - rig.clock.now())
             await happen(rig, event, {})
     rig.clock.advance(played.clock.now() - rig.clock.now())
-    return log.totals()
-
-
-def _restricted(scenario: Scenario, rig: ScenarioRig) -> bool:
-    """Return whether an operator has closed a member, or has forbidden the daemon to reopen one."""
-    policies = [pool.policy for pool in rig.settings.fleet.pools.values()]
-    forbidden = any(policy.overflow is Overflow.NEVER or policy.order is Order.FENCE_FIRST for policy in policies)
-    return forbidden or any(event.does == "ask" and event.what in _RESTRICTING for event in scenario.events)
+    return log

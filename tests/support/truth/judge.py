@@ -5,7 +5,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from support.harm.judge import Wait
+from support.harm.judge import DELAYED, Wait
 
 from monitor.records.schema import IncidentDoc, OverviewDoc
 from monitor.status.schema import HeadlineDoc
@@ -15,9 +15,6 @@ LATE, SEVERAL = 600.0, 3
 
 LAG = 120.0
 """Seconds by which a statement may lag behind the job log."""
-
-DELAYED = 60.0
-"""Seconds after which a job counts as delayed, as the manual defines it."""
 
 RECOVERED = 300.0
 """Seconds without a delayed job after which an outage is over, even if its fault remains."""
@@ -114,18 +111,25 @@ Case = tuple[str, float, str]
 
 def _silence(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield what goes unreported for longer than ``LAG``."""
-    late = _Queue([wait for wait in happened.waits if wait.routable], LATE)
+    routable = [wait for wait in happened.waits if wait.routable]
+    pools = {wait.pool for wait in routable}
+    late, late_in = (
+        _Queue(routable, LATE),
+        {pool: _Queue([w for w in routable if w.pool == pool], LATE) for pool in pools},
+    )
     since: dict[str, float] = {}
     for one in said.statements:
         headline, rows = one.headline, one.overview.pools
         suffer = late.at(one.at) >= SEVERAL
         seen = suffer and headline.whose not in _CANT_SEE
-        at_own_limit = any(row.state == "full" for row in rows)  # that is worth a ticket
+        # A pool at its own limit is worth a ticket. That is no reason not to page for another one.
+        full = {row.name for row in rows if row.state == "full"}
+        urgent = sum(late_in[pool].at(one.at) for pool in pools - full) >= SEVERAL
         paged = any(page.opened_at <= one.at < page.resolved_at for page in said.pages)
         for kind, holds in {
             "calm headline": suffer and headline.attention == "none",
             "no incident": seen and not one.overview.incidents,
-            "no page": seen and not at_own_limit and not paged,
+            "no page": seen and urgent and not paged,
             "healthy without data": headline.level == "ok" and any(a <= one.at < b for a, b in happened.hidden),
         }.items():
             if not holds:
