@@ -28,7 +28,7 @@ from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.member_name import pool_of
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
-from monitor.model.switch import DAEMON, FORCED, Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
+from monitor.model.switch import DAEMON, FORCED, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
 from monitor.model.text import full_stop, listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
@@ -54,8 +54,7 @@ def superseded_switches(request: Request, situation: Situation) -> list[Intent]:
     asked = request.arguments
     if request.verb not in {Verb.FAILOVER, Verb.SWITCHOVER} or asked.get("at") or not asked.get("to"):
         return []
-    proving = (one for one in situation.intents if one.running and one.phase is Phase.VERIFYING)
-    return [intent for intent in proving if intent.course is not Course.VISIT]
+    return [intent for intent in situation.intents if intent.awaits_proof]
 
 
 def refuse_invalid(request: Request, now: float) -> None:

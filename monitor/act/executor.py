@@ -156,7 +156,7 @@ class Executor:
         return await self._change_phase(intent, Event.TAKEN_BACK, f"Undone by {by}.")
 
     async def cut_short(self, intent: Intent, by: str) -> Intent:
-        """End a switch that only waits for its proof, because an operator starts another one.
+        """End a switch that only waits for its proof, because an operator or the daemon starts another one.
 
         Raises Transient if the store does.
         """

@@ -1,6 +1,6 @@
 """Carry out the decisions of a cycle. Only the leader uses this."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 import structlog
@@ -24,9 +24,10 @@ from monitor.decide.upkeep import upkeep
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
+from monitor.model.losses import LostJobs
 from monitor.model.member_name import member_name
 from monitor.model.ports import Clock, Store
-from monitor.model.switch import DAEMON, PoolState, Proposal, SwitchKind
+from monitor.model.switch import DAEMON, Intent, PoolState, Proposal, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, DecisionKind, Health, Subject, SubjectKind
 from monitor.store.situation import read_situation
@@ -109,12 +110,23 @@ class Reconciler:
         for follow_up in self._follow_ups:
             follow_up.update(snapshot, assessment, situation, leads=leads)
 
+    @property
+    def lost_jobs(self) -> LostJobs | None:
+        """Return what is known about lost jobs; None until that was read from the store."""
+        return next((one.known for one in self._follow_ups if isinstance(one, LostJobFollowUp)), None)
+
+    async def store_losses(self) -> None:
+        """Store the jobs that the last cycle has newly shown as lost. Errors of the store do not raise."""
+        for one in self._follow_ups:
+            if isinstance(one, LostJobFollowUp):
+                await one.store_new()
+
     async def follow_up(self) -> None:
         """Search for stranded and lost jobs, in parallel to the cycle; this only reads from GitHub and clusters."""
         for follow_up in self._follow_ups:
             await follow_up.look()
 
-    async def _carry_out(self, decisions: Iterable[Decision], assessment: Assessment, situation: Situation) -> None:
+    async def _carry_out(self, decisions: Sequence[Decision], assessment: Assessment, situation: Situation) -> None:
         """Start the decided switches, except for pools that are paused or switching already.
 
         An operator may have changed the desired state since the decision, so what other pools lose is checked again.
@@ -122,7 +134,8 @@ class Reconciler:
         if self.stopped():
             return
         states, switches = dict(await self._store.pools()), list[tuple[Move, Cause]]()
-        taken = {name for name, state in states.items() if state.intent}
+        proving = await self._giving_way(decisions, situation)
+        taken = {name for name, state in states.items() if state.intent and state.intent not in proving}
         # A pause may have been requested since the decision.
         now = self._clock.now()
         paused = {pause.pool for pause in await self._store.pauses() if pause.until > now}
@@ -141,7 +154,16 @@ class Reconciler:
                 continue
             taken |= {*wanted.pools}
             switches.append((wanted, cause))
+        for running in {states[pool].intent for wanted, _ in switches for pool in wanted.pools} & proving.keys():
+            await self._executor.cut_short(proving[running], DAEMON)
         await gather_all(self._begin(wanted, cause) for wanted, cause in switches)
+
+    async def _giving_way(self, decisions: Sequence[Decision], situation: Situation) -> dict[str, Intent]:
+        """Return by id the switches that the guard let a decision pass, if they still only wait for their proof."""
+        deciding = (decision for decision in decisions if decision.kind is DecisionKind.SWITCH)
+        running = (situation.running(pool) for decision in deciding for pool in (decision.pool, *decision.scope))
+        stored = [await self._store.intent(switch_id) for switch_id in {switch.id for switch in running if switch}]
+        return {switch.id: switch for switch in stored if switch is not None and switch.awaits_proof}
 
     async def _begin_what_is_due(self, assessment: Assessment) -> None:
         """Restore the gates of pools that have no working one, lift expired fences, and start a drill that is due."""

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from monitor.act import plan
 from monitor.assess.checks import FENCE
-from monitor.decide.moves import FAILING, lost_either_way, objections
+from monitor.decide.moves import FAILING, lost_either_way, objections, takes_no_jobs
 from monitor.decide.overflow import RUNNING_JOBS
 from monitor.decide.phases import Event, move
 from monitor.decide.wording import UNDONE, agreeing
@@ -159,7 +159,7 @@ def failed_target(intent: Intent, assessment: Assessment) -> str:
     """Return why a switch that waits for its proof can't get it: a target has failed for ``confirm_after``.
 
     Time before its gate opened does not count, nor does a problem that the operator knowingly overrode. A planned
-    switch also ends once its target needs an overflow, which can't start while the switch runs.
+    switch also ends once its target needs an overflow, or a variable has to move again, as neither can while it runs.
     """
     opened = plan.opened_at(intent)
     for name in plan.members_of(intent, StepAction.VERIFY, intent.target):
@@ -167,7 +167,7 @@ def failed_target(intent: Intent, assessment: Assessment) -> str:
         relief, service = assessment.relief.get(name, NO_RELIEF), assessment.flows.get(name, UNKNOWN_FLOW).service
         planned = intent.kind is not SwitchKind.FAILOVER and intent.course is Course.MAKE_BEFORE_BREAK
         waited = verdict is not None and assessment.at - opened >= verdict.confirm_after
-        if planned and waited and relief.overflow and service in FAILING:
+        if planned and waited and (relief.overflow or _returns_variable(intent)) and service in FAILING:
             return f"The target {name} is failing. {full_stop(relief.reason)}"
         if verdict is None or verdict.seen is not Health.FAILED or verdict.health is not Health.FAILED:
             continue
@@ -233,10 +233,18 @@ def failing(intent: Intent, assessment: Assessment) -> tuple[Check, ...]:
     for name in plan.members_of(intent, StepAction.OPEN, intent.target):
         pool, cluster = MemberName.parse(name)
         state = states.get(pool) or PoolState(pool, 0, ())
-        if name in assessment.readiness and (pool == intent.pools[0] or not lost_either_way(state, assessment)):
-            reopens = intent.kind.routine and cluster in (*state.shed, *state.fenced)
+        reopens = (intent.kind.routine or _returns_variable(intent)) and cluster in (*state.shed, *state.fenced)
+        # The decision has weighed a reopening for the other pools behind the gate.
+        weighed = reopens or (intent.kind.routine and takes_no_jobs(name, assessment))
+        if pool != intent.pools[0] and (weighed or lost_either_way(state, assessment)):
+            continue
+        if name in assessment.readiness:
             found += objections(name, assessment, state, reopens=reopens)
     return tuple(check for check in found if check.name != FENCE)
+
+
+def _returns_variable(intent: Intent) -> bool:
+    return intent.automatic and intent.kind is SwitchKind.FAILBACK and any(step.gate.variable for step in intent.steps)
 
 
 def _serves_again(member: str, intent: Intent, assessment: Assessment) -> bool:

@@ -84,6 +84,14 @@ def _decide_pool(
 ) -> Decision:
     state = situation.pools.get(pool.name) or PoolState(pool.name, 0, ())
     failed = _failed_members(pool, state, assessment)
+    needed = (
+        returns.variable_case(PoolLoad(fleet, pool, state, assessment, situation, now), pace) if state.fences else None
+    )
+    if needed is not None and needed.target is not None:
+        reopening = _with_failback(needed, needed.target)
+        # If the variable can't go back now, a standby that has failed still needs its failover.
+        if reopening.kind is DecisionKind.SWITCH or not failed:
+            return reopening
     if failed:
         cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in failed)
         # A block on one member must not affect another one: the first that can fail over is chosen.
@@ -211,6 +219,8 @@ def _with_failback(case: Case, target: Member) -> Decision:
     why = f"{target.cluster} has been healthy for {span(case.pool.policy.failback_after)}."
     if case.member == case.pool.last_resort:
         why = f"{target.cluster} can run jobs again."
+    elif case.reopens:
+        why = f"{case.member.cluster} isn't keeping up with demand, and {target.cluster} looks healthy again."
     return Decision(
         pool=case.pool.name,
         kind=kind,

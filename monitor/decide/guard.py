@@ -99,12 +99,13 @@ def github_unwell(change: Change) -> Block | None:
 
 
 def switch_running(change: Change) -> Block | None:
-    """Block while a switch of a pool is running."""
+    """Block while a switch of a pool is running. One that only waits for its first job gives way to a reopening."""
     # A failover waits for a job to start on its target, and a re-run is often that job.
     if change.reruns:
         return None
     for name in change.pools:
-        if (switch := change.situation.running(name)) is not None:
+        switch = change.situation.running(name)
+        if switch is not None and not (change.reopens and switch.awaits_proof):
             return Block(BlockCode.SWITCH_RUNNING, wording.still_running(switch, name))
     return None
 

@@ -76,11 +76,15 @@ class Move:
 
 
 def candidates(pool: Pool, state: PoolState, source: str) -> tuple[Member, ...]:
-    """Return the possible targets of a switch away from ``source``, in order of preference."""
+    """Return the possible targets of a switch away from ``source``, in order of preference.
+
+    A variable returns to a fenced member by a failback only (see ``variable_return``), which no limit holds back.
+    """
     return tuple(
         member
         for member in pool.members
         if member.cluster != source and member.eligible and not state.disabled(pool, member.cluster)
+        if not (pool.exclusive and member.cluster in state.fenced)
     )
 
 
@@ -101,6 +105,14 @@ def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
     """Return whether no active member of a pool starts jobs, so that no other member can do worse (scenario W5)."""
     names = [member_name(state.pool, cluster) for cluster in state.active] if state else []
     return bool(names) and all(assessment.flows.get(name, UNKNOWN_FLOW).service in FAILING for name in names)
+
+
+def takes_no_jobs(member: str, assessment: Assessment) -> bool:
+    """Return whether a member has no listener, so that GitHub assigns it no jobs even while its gate is open."""
+    readiness = assessment.readiness.get(member)
+    return readiness is not None and any(
+        check.passed is False and check.name in {"listener", "registered"} for check in readiness.checks
+    )
 
 
 def objections(member: str, assessment: Assessment, state: PoolState, *, reopens: bool) -> tuple[Check, ...]:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from monitor.decide import blocks as conditions
 from monitor.decide.blocks import Case
 from monitor.decide.guard import Change, guard
-from monitor.decide.moves import Move, effect_of
+from monitor.decide.moves import Move, effect_of, takes_no_jobs
 from monitor.decide.overflow import (
     RUNNING_JOBS,
     PoolLoad,
@@ -111,10 +111,17 @@ def _behind(load: PoolLoad, gate: GateRef) -> Iterator[tuple[PoolLoad, Member]]:
 
 def _no_pool_objects(load: PoolLoad, need: RoutineNeed) -> bool:
     """Return whether no other pool behind the gate still needs it open."""
-    behind = _behind(load, need.member.gate)
+    behind = list(_behind(load, need.member.gate))
+    sharers = [(other, member) for other, member in behind if member != need.member]
+    if need.routine in {Routine.SHED, Routine.OVERFLOW_FAILED} and any(
+        other.depends_on(member) for other, member in sharers
+    ):
+        return False
     match need.routine:
         case Routine.OVERFLOW_END:
             return all(member.cluster in one.state.overflow and why_unneeded(one, member) for one, member in behind)
+        case Routine.OVERFLOW_FAILED if sharers and _harmless(load, need.member):
+            return all(member.cluster in one.state.overflow and why_unneeded(one, member) for one, member in sharers)
         case Routine.OVERFLOW_FAILED:
             return all(
                 member.cluster in one.state.overflow and one.others(member, RUNNING_JOBS) for one, member in behind
@@ -123,6 +130,11 @@ def _no_pool_objects(load: PoolLoad, need: RoutineNeed) -> bool:
             return all(relieved_by(one, member) for one, member in behind)
         case _:
             return True
+
+
+def _harmless(load: PoolLoad, member: Member) -> bool:
+    """Return whether closing a broken member would gain nothing: it gets no jobs, and has none to be re-run."""
+    return takes_no_jobs(member.name, load.assessment) and not load.flow(member).waiting
 
 
 def _decision(load: PoolLoad, need: RoutineNeed, starting: int) -> Decision:
@@ -183,7 +195,9 @@ def _of_gate(load: PoolLoad, need: RoutineNeed, move: Move) -> Iterator[Block]:
             yield Block(BlockCode.GATE_UNKNOWN, unexpected)
     if kind is SwitchKind.SHED and (cut_off := conditions.cut_off_sentence(effect_of(fleet, move, assessment), move)):
         yield Block(BlockCode.SHARED_GATE, cut_off)
-    if move.opens and (why := unready_behind(fleet, assessment, load.situation, member)):
+    if move.opens and (
+        why := unready_behind(fleet, assessment, load.situation, member, starved=load.starved_of(member))
+    ):
         yield Block(BlockCode.NO_READY_TARGET, why)
     elif kind is SwitchKind.OVERFLOW and load.fails_alone(member):
         yield Block(BlockCode.NO_READY_TARGET, f"The last jobs in {member.name} failed. Fix it, then run a drill.")

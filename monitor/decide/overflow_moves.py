@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from monitor.decide.manual import refuse_running, refuse_stopped, refuse_unread, state_of
-from monitor.decide.moves import ABLE, FAILING, Move, choose_target, lost_either_way, objections
+from monitor.decide.moves import ABLE, FAILING, Move, choose_target, lost_either_way, objections, takes_no_jobs
 from monitor.decide.situation import Situation
 from monitor.decide.wording import disabled, health_of, not_ready
 from monitor.model.errors import Refused
@@ -56,10 +56,14 @@ def _open_gates(fleet: Fleet, situation: Situation, pool: str) -> set[GateRef]:
     return {member.gate for member in fleet.pools[pool].places if state and member.cluster in state.open}
 
 
-def unready_behind(fleet: Fleet, assessment: Assessment, situation: Situation, opening: Member) -> str:
+def unready_behind(
+    fleet: Fleet, assessment: Assessment, situation: Situation, opening: Member, *, starved: bool = False
+) -> str:
     """Return which scale set behind a member's gate must not get jobs, and why; empty if all may.
 
-    A member that the daemon closed may open unless it is known to be broken now.
+    A member that the daemon closed may open unless it is known to be broken now. Another pool's member does not
+    count if it takes no jobs. With ``starved``, it does not count either if the daemon closed it: without the daemon
+    the gate would be open, so that pool loses nothing by comparison, while the opening pool would (scenario J1a).
     """
     gate = opening.gate
     for member in fleet.sharing(gate):
@@ -68,9 +72,10 @@ def unready_behind(fleet: Fleet, assessment: Assessment, situation: Situation, o
             return not_ready(member.name, "")
         if state.disabled(fleet.pools[member.pool], member.cluster):
             return disabled(member.name, state.fence(member.cluster))
-        if member != opening and lost_either_way(state, assessment):
-            continue
         reopens = state.closed_by_daemon(fleet.pools[member.pool], member.cluster)
+        loses_nothing = lost_either_way(state, assessment) or takes_no_jobs(member.name, assessment)
+        if member != opening and (loses_nothing or (starved and reopens)):
+            continue
         if checks := objections(member.name, assessment, state, reopens=reopens):
             return not_ready(member.name, checks[0].text)
         if failure := {verdict.seen} & {Health.FAILED} if reopens else {verdict.seen, verdict.health} - ABLE:

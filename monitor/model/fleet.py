@@ -366,6 +366,11 @@ class Pool:
         """Whether the daemon may open a second member, and shed load."""
         return self.policy.overflow is not Overflow.NEVER and not self.exclusive
 
+    @property
+    def reopens(self) -> bool:
+        """Whether the daemon may reopen a member that it has closed: as an overflow, or by moving a variable back."""
+        return self.policy.overflow is not Overflow.NEVER and self.policy.order is not Order.FENCE_FIRST
+
     def called(self, cluster: str) -> str:
         """Return the display name of a cluster in the pool's desired state; for ``HOSTED``, that of the last resort."""
         return self.hosted if cluster == HOSTED and self.hosted else cluster

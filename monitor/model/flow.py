@@ -331,7 +331,7 @@ class Flow:
         limit: its ``maxRunners``; None if it has none, or that is unknown.
         peak: the most runners that it has wanted at once in the last day or two.
         kept_up_since: since when its service has been idle or serving without a break; None while it is not.
-        untested: it has started no job since it stalled or its load was shed.
+        untested: it has started no job since it stalled or its load was shed, which it last was at ``stalled_at``.
         behind_for: seconds for which it has not kept up recently.
         failing: its newest jobs have all failed; see ``Outcomes``.
         shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
@@ -362,6 +362,7 @@ class Flow:
     shared: bool = False
     from_listener: bool = False
     untested: bool = False
+    stalled_at: float = 0.0
     behind_for: float = 0.0
     failing: bool = False
     backlog: Backlog | None = None

@@ -427,6 +427,11 @@ class Intent:
         return self.outcome is None
 
     @property
+    def awaits_proof(self) -> bool:
+        """Whether it has changed its gates for good, and only waits for a job to start. A drill has one to close."""
+        return self.running and self.phase is Phase.VERIFYING and self.course is not Course.VISIT
+
+    @property
     def swallowed(self) -> bool:
         """Whether it closed an overflow that failed, so that jobs may be stranded there."""
         return self.code == Routine.OVERFLOW_FAILED
@@ -479,7 +484,7 @@ class Fence:
     def keeps_closed(self, pool: Pool) -> bool:
         """Return whether the member stays closed whatever happens. After the daemon's own failover it is a standby."""
         own = self.kind is SwitchKind.FAILOVER and self.by == DAEMON and self.code != FORCED
-        return not (own and pool.overflows)
+        return not (own and pool.reopens)
 
 
 @dataclass(frozen=True, slots=True)

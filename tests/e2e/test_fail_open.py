@@ -4,8 +4,10 @@ import pytest
 from support.e2e.play import ScenarioRig, ask
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 from support.harm.judge import JobLog
+from support.harm.play import LoggedRig
 
 from monitor.demo.scenario.schema import Event, FleetPart
+from monitor.demo.scenario.users import open_clusters
 from monitor.model.switch import SwitchKind
 from monitor.status.build import document
 
@@ -130,3 +132,28 @@ async def test_no_automatic_resume_starts_while_a_pool_behind_the_gate_is_paused
     await rig.run(560)
     assert [switch.kind for switch in (*rig.switches(), *rig.status.running)] == [SwitchKind.FAILOVER]
     await rig.run(60, lambda _: HOME in rig.serving())
+
+
+@pytest.mark.full
+async def test_variable_that_may_not_go_back_pages_with_a_command_that_works(tmp_path):
+    policy, limits = {"overflow": "never"}, {AWAY: 3}
+    fleet = FleetPart(layout="name-per-cluster", jobs_every="15s", jobs_last="150s", limits=limits, policy=policy)
+    rig = LoggedRig(tmp_path, fleet=fleet)
+    await rig.run(SETTLED)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    await rig.run(400, lambda status: HOME in status.pools["linux"].fenced and not status.running)
+    rig.world.faults.clear("runners_pending")
+    shown = document(await rig.run(600))
+    assert [page for page in rig.witness.said.pages if page.resolved_at > rig.clock.now()]
+    assert f"`arc-monitor switchover linux --to {HOME}`" in shown.headline.remedy
+    await request(rig, "switchover", target="linux", to=HOME)
+    assert open_clusters(rig.world, fleet.layout, fleet.pools) == {HOME}
+
+
+async def test_pool_in_one_cluster_does_not_inherit_mode_auto(tmp_path):
+    rig = ScenarioRig(tmp_path, fleet=FleetPart(local_pools={"gpu": HOME}))
+    assert "mode" not in rig.document()["pools"]["gpu"]
+    assert {name: pool.policy.mode for name, pool in rig.settings.fleet.pools.items()} == {
+        "linux": "auto",
+        "gpu": "observe",
+    }

@@ -93,7 +93,7 @@ def hold(kind: SubjectKind, name: str, code: str, health: Health = Health.DEGRAD
 
 @dataclass
 class Scene:
-    """Everything ``decide`` takes; change it, then call ``decided``."""
+    """Everything ``decide`` takes; change it, then call ``decided``. ``checked`` names the readiness check."""
 
     pools: tuple[Pool, ...] = field(default_factory=lambda: (pool(),))
     verdicts: dict[Subject, Verdict] = field(default_factory=dict)
@@ -107,6 +107,7 @@ class Scene:
     flows: dict[str, Flow] = field(default_factory=dict)
     relief: dict[str, Relief] = field(default_factory=dict)
     justified: bool = True
+    checked: str = "listener"
 
     def __post_init__(self) -> None:
         for item in self.pools:
@@ -148,7 +149,8 @@ class Scene:
     @property
     def assessment(self) -> Assessment:
         return Assessment(
-            NOW, self.verdicts, self.gates, {name: _readiness(name, ok) for name, ok in self.ready.items()},
+            NOW, self.verdicts, self.gates,
+            {name: _readiness(name, ok, self.checked) for name, ok in self.ready.items()},
             quiet_until=self.quiet_until, last_job_at=self.started, flows=self.flows, relief=self._responses(),
             hosted={
                 item.last_resort.name: self.verdicts[Subject(SubjectKind.GITHUB, "acme")]
@@ -173,8 +175,8 @@ def _states(states: Mapping[str, PoolState]) -> Mapping[str, PoolState]:
     return dict(states)
 
 
-def _readiness(name: str, passed: bool | None) -> Readiness:
-    return Readiness(name, (Check("listener", passed, "the listener runs" if passed else "no listener", NOW),))
+def _readiness(name: str, passed: bool | None, check: str) -> Readiness:
+    return Readiness(name, (Check(check, passed, f"the {check} runs" if passed else f"no {check}", NOW),))
 
 
 def decided(scene: Scene, name: str = "linux") -> Decision:

@@ -157,10 +157,13 @@ def test_every_pool_behind_the_gate_must_allow_the_overflow(other, service, expe
     assert step(scene_of(pool(policy=ON_LOAD), other).flow(HOME, service, OPEN_STANDBY)) == expected
 
 
-def test_unready_pool_behind_the_gate_blocks_the_overflow():
+@pytest.mark.parametrize(
+    ("missing", "expected"), [("controller", [BlockCode.NO_READY_TARGET]), ("listener", (Routine.OVERFLOW, US))]
+)
+def test_unready_pool_behind_the_gate_blocks_the_overflow_only_if_it_would_get_jobs(missing, expected):
     scene = stalled(pool(), pool("gpu"))
-    scene.ready[f"gpu@{US}"] = False
-    assert step(scene) == [BlockCode.NO_READY_TARGET]
+    scene.ready[f"gpu@{US}"], scene.checked = False, missing
+    assert step(scene) == expected
 
 
 def test_next_standby_opens_if_the_first_is_not_ready():
