@@ -126,6 +126,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         peak=member.memory.peak.high if member.memory.peak else 0,
         kept_up_since=memory.kept_up_since,
         untested=memory.stalled_at > (member.last_job_at or 0.0),
+        stalled_at=memory.stalled_at,
         behind_for=memory.behind_for,
         failing=memory.outcomes.failing(view.now),
         backlog=flow.backlog,
