@@ -161,7 +161,9 @@ def _fenced(intent: Intent, pools: Collection[str]) -> tuple[str, ...]:
 def _bound_jobs(intent: Intent) -> Iterator[str]:
     """Return what happens to jobs that GitHub has bound to the source. Only a source that served has any."""
     behind = intent.stranded
-    freed = behind is not None and not behind.standing and not behind.more and bool(behind.jobs or not behind.unknown)
+    freed = (
+        behind is not None and not behind.standing and not behind.unlisted and bool(behind.jobs or not behind.unknown)
+    )
     if intent.kind not in _FENCING or freed:
         return
     for cluster in intent.source:
@@ -170,7 +172,7 @@ def _bound_jobs(intent: Intent) -> Iterator[str]:
         listed = f"`arc-monitor stranded {code(cluster)}`"
         stuck = sum(job.member.endswith(f"@{cluster}") for job in behind.standing) if behind else 0
         if behind and len(intent.source) == 1:
-            stuck += behind.more
+            stuck += behind.unlisted
         if stuck:
             yield (
                 f"{count(stuck, 'job is', 'jobs are')} stranded in {prose(cluster)}. For re-run commands, see {listed}."
@@ -234,7 +236,7 @@ def _waits(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
     """Return how long new jobs waited: for the target, or at the source until they were re-run."""
     since, started = began(course), first_start(intent, course)
     behind = intent.stranded
-    left = len(behind.standing) + behind.more if behind else 0
+    left = len(behind.standing) + behind.unlisted if behind else 0
     still_stranded = f" {count(left, 'job is', 'jobs are')} still stranded." if left else ""
     stuck = [(job.freed_at or behind.at) - job.since for job in behind.jobs if not job.begun] if behind else []
     if intent.automatic and since is not None and started is not None and started > since:

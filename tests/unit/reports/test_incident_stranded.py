@@ -19,7 +19,7 @@ def section(intent: Intent) -> str:
 
 
 def test_stranded_jobs_are_listed_with_one_command() -> None:
-    intent = replace(FAILOVER, stranded=replace(samples.left_behind(T), more=39))
+    intent = replace(FAILOVER, stranded=replace(samples.left_behind(T), more=45, unlisted=39))
     assert "- 40 jobs are stranded in east-1. For re-run commands, see `arc-monitor stranded east-1`" in incident(
         intent
     )
