@@ -45,10 +45,12 @@ class LoggedJob:
 
     Attributes:
         rerun: what has become of its re-run, in whole sentences; empty if a person has to start one.
+        left_because: why the daemon doesn't re-run it although its workflow is listed, as a clause.
     """
 
     row: JobRow
     rerun: str = ""
+    left_because: str = ""
 
 
 def with_log(place: JobPlace, reading: JobReading, logged: LoggedJob | None, now: float) -> JobPlace:
@@ -66,6 +68,10 @@ def with_log(place: JobPlace, reading: JobReading, logged: LoggedJob | None, now
     lost = _lost(located, reading, job, row, now)
     if logged.rerun:
         return replace(lost, step=(), following=f"{lost.following} {logged.rerun}".strip(), rerun=logged.rerun)
+    if logged.left_because:
+        return replace(
+            lost, following=f"{lost.following} arc-monitor won't re-run it because {logged.left_because}.".strip()
+        )
     return lost
 
 
