@@ -59,7 +59,7 @@ def _json(doc: object) -> str:
 
 
 def _of_pool(doc: ReviewDoc, name: str) -> ReviewDoc:
-    """Return a review with only one pool. Switches stay those of the fleet, as they move several pools at once."""
+    """Return a review with only one pool."""
     pools = [pool for pool in doc.pools if pool.name == name]
     return msgspec.structs.replace(
         doc,
@@ -67,6 +67,7 @@ def _of_pool(doc: ReviewDoc, name: str) -> ReviewDoc:
         incidents=[incident for incident in doc.incidents if name in incident.pools],
         regions=[usage for pool in pools for usage in pool.usage],
         overflow_hours=sum(pool.overflow_hours for pool in pools),
+        switches=next((pool.switches for pool in pools), {}),
         unpriced=[pool for pool in doc.unpriced if pool == name],
         job_usage=next((pool.job_usage for pool in pools), None),
     )

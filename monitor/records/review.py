@@ -9,7 +9,7 @@ from msgspec import structs
 
 from monitor.model.fleet import Fleet, Pool
 from monitor.model.losses import by_cause
-from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Sample, Usage, add_usage
+from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Mark, Sample, Usage, add_usage
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import DAYS, Archive, Part
 from monitor.records.job_list import coverage_notes
@@ -38,17 +38,17 @@ async def review(
     """
     start = int(max(since, now - KEPT_DAYS * DAY)) // HOUR * HOUR
     totals = dict.fromkeys(fleet.pools, NO_SAMPLE)
-    kinds: dict[str, str] = {}
+    marks: dict[str, Mark] = {}
 
     def take(part: Part) -> None:
-        kinds.update((mark.id, mark.kind) for mark in part.marks if mark.at >= start)
+        marks.update((mark.id, mark) for mark in part.marks if mark.at >= start)
         for name in part.pools:
             if samples := [sample for at, sample in part.rows(name).items() if at >= start]:
                 totals[name] = sum(samples, totals.get(name, NO_SAMPLE))
 
     await archive.fold(DAYS, start, now, take)
     known = {name: fleet.pools.get(name) or Pool(name, "", "", ()) for name in totals}
-    pools = [_pool(fleet, known[name], total) for name, total in totals.items()]
+    pools = [_pool(fleet, known[name], total, marks.values()) for name, total in totals.items()]
     during = incidents_since(incidents, start)
     doc = ReviewDoc(
         since=start,
@@ -57,7 +57,7 @@ async def review(
         incidents=[incident_doc(incident) for incident in during],
         regions=_regions([usage for pool in pools for usage in pool.usage]),
         overflow_hours=_hours(sum(total.overflow_seconds for total in totals.values())),
-        switches=dict(sorted(Counter(kinds.values()).items())),
+        switches=_by_kind(marks.values()),
         unpriced=[pool.name for pool in pools if pool.usage and pool.usage[0].cost is None],
     )
     if log is None:
@@ -109,7 +109,7 @@ def with_job_usage(
     return structs.replace(doc, pools=pools, job_usage=job_usage(period, before, prices, most_lines))
 
 
-def _pool(fleet: Fleet, pool: Pool, total: Sample) -> PoolReviewDoc:
+def _pool(fleet: Fleet, pool: Pool, total: Sample, marks: Iterable[Mark]) -> PoolReviewDoc:
     policy = pool.policy
     return PoolReviewDoc(
         name=pool.name,
@@ -123,7 +123,12 @@ def _pool(fleet: Fleet, pool: Pool, total: Sample) -> PoolReviewDoc:
         overflow_hours=_hours(total.overflow_seconds),
         usage=[_usage(usage, policy.runner_hour_price) for usage in sorted(total.usage, key=lambda one: one.region)],
         runners_lost=by_cause(total.lost),
+        switches=_by_kind(mark for mark in marks if pool.name in mark.pools),
     )
+
+
+def _by_kind(marks: Iterable[Mark]) -> dict[str, int]:
+    return dict(sorted(Counter(mark.kind for mark in marks).items()))
 
 
 def _usage(usage: Usage, price: Decimal) -> UsageDoc:

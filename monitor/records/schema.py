@@ -256,7 +256,7 @@ class PoolReviewDoc(Struct, frozen=True):
     """One pool in a review. ``watched_hours`` is how much of the period was recorded.
 
     ``runners_lost`` has the jobs that lost their runner, by cause as in an incident's impact. ``job_usage`` is null if
-    the pool had neither jobs nor runners.
+    the pool had neither jobs nor runners. ``switches`` has the number of its switches by kind.
     """
 
     name: str
@@ -271,6 +271,7 @@ class PoolReviewDoc(Struct, frozen=True):
     usage: list[UsageDoc]
     runners_lost: dict[str, int] = {}
     job_usage: JobUsageDoc | None = None
+    switches: dict[str, int] = {}
 
 
 class ReviewDoc(Struct, frozen=True):

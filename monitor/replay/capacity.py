@@ -8,6 +8,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import accumulate
 from typing import Final
 
 from msgspec import structs
@@ -76,8 +77,7 @@ def capacity(
 ) -> CapacityDoc:
     """Return the answer for a pool from its rows, oldest first. ``only_losses`` skips the other advice."""
     rows = [row for row in rows if row.started_at is not None and row.ended_at is not None]
-    checked = [number for number, row in enumerate(rows) if _shows_today(row, question)]
-    pause()
+    checked = list(_showing_today(rows, question, pause))
     times = [rows[number].at for number in checked]
     measured = CapacityDoc(
         pool=question.pool,
@@ -109,13 +109,23 @@ def capacity(
     return answer if only_losses else _with_ordinary_day(answer, replays)
 
 
-def _shows_today(row: JobRow, question: Question) -> bool:
-    """Return whether a job's queue time is known, and was the result of today's settings."""
-    member = next((member for member in question.members if member.cluster == row.cluster), None)
-    if row.queued_at is None or row.started_at is None:
-        return False
-    if any(row.queued_at < until and row.started_at > since for since, until in question.outages):
-        return False
+def _showing_today(rows: Sequence[JobRow], question: Question, pause: Pause) -> Iterator[int]:
+    """Yield the numbers of the rows whose queue time is known, and was the result of today's settings."""
+    members, outages = {member.cluster: member for member in question.members}, sorted(question.outages)
+    latest_end = [-math.inf, *accumulate((until for _, until in outages), max)]
+    for number, row in enumerate(rows):
+        if number % 500 == 0:
+            pause()
+        if row.queued_at is None or row.started_at is None:
+            continue
+        # Of the outages that began before the job started, one lasted until after it was queued.
+        in_outage = latest_end[bisect_left(outages, (row.started_at,))] > row.queued_at
+        if not in_outage and _ran_as_today(row, members.get(row.cluster)):
+            yield number
+
+
+def _ran_as_today(row: JobRow, member: MemberLimits | None) -> bool:
+    """Return whether a job ran in an active cluster, with the limits that it has now."""
     if member is None:
         return not row.cluster  # GitHub's history doesn't always show the cluster
     recorded = row.min_runners is not None and member.known

@@ -10,6 +10,9 @@ from monitor.replay.starts import quantile
 
 FOR_THE_OBJECTIVE: Final = "to meet the objective with a margin"
 
+_ROBUST_UP_TO: Final = 95
+"""The percentage up to which the margin has held for later weeks. For 99 %, they needed up to 1.8 times the limit."""
+
 
 def for_loss(region: str) -> str:
     """Return why a value is needed, as a clause."""
@@ -74,6 +77,8 @@ def region_loss(loss: RegionLossDoc, members: Sequence[MemberLimits], within: fl
     limit = "Without a maxRunners" if loss.max_runners is None else f"With a maxRunners of {loss.max_runners}"
     share = f"about {int(today.waiting.on_time)}%" if today else "none"
     result = f"{limit}, {share} of the jobs would start within {span(within)} (objective: {percent:g}%)."
+    if percent > _ROBUST_UP_TO:
+        result += " One larger burst can break so strict an objective."
     if loss.verdict == Sufficiency.SLOW_STARTS:
         return f"{fails} {left} would miss the objective at any limit, because new runners start too slowly. {result}"
     if loss.verdict == Sufficiency.ENOUGH:

@@ -33,8 +33,9 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
         f"{count(len(review.incidents), 'incident')}, at least {count(minutes, 'job-minute')} of queue time."
         if review.incidents
         else "No incidents.",
-        f"Switches: {switches or 'none'}. Overflow: {review.overflow_hours:,.1f} hours.",
     ]
+    if switches or review.overflow_hours:
+        lines.append(f"Switches: {switches or 'none'}. Overflow: {review.overflow_hours:,.1f} hours.")
     watched = HOUR * max((pool.watched_hours for pool in review.pools), default=0.0)
     if watched < _WATCHED * (review.until - review.since):
         lines.append(f"Data covers only {span(watched)} of this period.")
@@ -43,11 +44,16 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
 
 def _objectives(review: ReviewDoc) -> Iterator[str]:
     yield "## Queue time"
-    pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
-    yield table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
+    yield objectives_table(review)
     yield wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
-    if any(pool.estimated for pool in pools):
+    if any(pool.estimated for pool in review.pools):
         yield wrapped("~ marks estimates: no source showed the queue for some of the time.")
+
+
+def objectives_table(review: ReviewDoc) -> str:
+    """Return each pool's queue time beside its objective, the pools that missed it first."""
+    pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
+    return table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
 
 
 def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:

@@ -237,7 +237,7 @@ class _Pages:
         self.store = store
         self.description = msgspec.json.encode(openapi())
         self.acts = acts
-        self.shell = Shell(acts=acts, explains=explains)
+        self.shell = Shell(acts=acts, explains=explains, has_history=store is not None)
 
     async def page(self, _: Request) -> Response:
         """Return a view of the status page: a summary, which the page's scripts replace with data from the API."""

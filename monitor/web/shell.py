@@ -23,12 +23,14 @@ class Shell:
     Args:
         acts: operators may confirm actions in the browser.
         explains: job lookups are on.
+        has_history: there is a store with the records.
     """
 
-    def __init__(self, *, acts: bool, explains: bool) -> None:
+    def __init__(self, *, acts: bool, explains: bool, has_history: bool) -> None:
         self._template = Template((files("monitor.web") / "static" / "index.html").read_text("utf-8"))
         self._acts = acts
-        self._features = " ".join(name for name, enabled in (("act", acts), ("explain", explains)) if enabled)
+        features = {"act": acts, "explain": explains, "history": has_history}
+        self._features = " ".join(name for name, enabled in features.items() if enabled)
 
     def page(self, content: str, title: str = "arc-monitor") -> str:
         """Return a whole page; ``content`` is HTML and ``title`` is text."""

@@ -40,7 +40,7 @@ function onTime({ waiting, met }) {
 }
 
 function limits(name, options) {
-  return options.length ? h("div", { class: "figures-table" }, table(name, ["maxRunners", "On time", "Worst day", "p95", "Job-minutes", "Runner hours"], options.map((option) => [
+  return options.length ? h("div", { class: "figures-table optional-end" }, table(name, ["maxRunners", "On time", "Worst day", "p95", "Job-minutes", "Runner hours"], options.map((option) => [
     label(option.max_runners, option), onTime(option), option.worst_day === null ? null : `${Math.floor(option.worst_day)}%`,
     `~${span(option.waiting.p95)}`, amount(option.waiting.job_minutes), amount(option.runner_hours),
   ]))) : null;

@@ -16,12 +16,12 @@ const INCIDENTS_SHOWN = 6;
 export function overview(status) {
   const { incidents } = status.overview;
   const more = incidents.length > INCIDENTS_SHOWN ? `All ${incidents.length} open incidents` : "All incidents";
+  const week = enabled("history") ? thisWeek() : null;
   return [
     silence() === null ? summary(status) : null,
     incidents.length ? card("Open incidents", h("a", { href: "/incidents" }, more), openIncidents(status, incidents.slice(0, INCIDENTS_SHOWN))) : null,
     h("div", { class: "side-by-side", "data-key": "side-by-side" }, checklistPreview(status), notices(status)),
     enabled("explain") ? jobField() : null,
-    thisWeek(),
-    poolTable(status),
+    incidents.length ? [poolTable(status), week] : [week, poolTable(status)],
   ];
 }

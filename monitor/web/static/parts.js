@@ -7,7 +7,7 @@ const SIGNS = { ok: "✓", warn: "!", bad: "✕", busy: "→", blind: "?", idle:
 const COMMAND = /^(?:GH_HOST=|(?:kubectl|helm|gh|arc-monitor|curl) )/;
 const ENDS_IN_COMMAND = /^(.*: )((?:GH_HOST=|(?:kubectl|helm|gh|arc-monitor|curl) )[^,]*[^,.])$/;
 
-/** Return whether the daemon has an optional feature on: `act` or `explain`. */
+/** Return whether the daemon has an optional feature on: `act`, `explain` or `history`. */
 export function enabled(feature) {
   return document.body.dataset.features.split(" ").includes(feature);
 }

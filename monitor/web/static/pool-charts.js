@@ -28,7 +28,7 @@ export function poolSeries(pool) {
   return resource(`/api/v1/series?${new URLSearchParams({ pool, range: range() })}`, 60);
 }
 
-export function poolCharts(pool) {
+export function poolCharts(pool, alone) {
   const { data, error } = poolSeries(pool);
   const cursor = data?.points.find((point) => point.at === cursorAt);
   const tools = [
@@ -38,7 +38,7 @@ export function poolCharts(pool) {
   ];
   if (!data) return card("History", tools, empty(error ? `Can't load the history: ${error}.` : "Loading…"));
   if (!data.points.length) return card("History", tools, empty("No data for this period yet."));
-  return card("History", tools, h("div", { class: "card-body charts" }, charts(data, cursor), notes(data), error ? h("p", { class: "tone-warn" }, `Can't update the history: ${error}.`) : null));
+  return card("History", tools, h("div", { class: "card-body charts" }, charts(data, cursor), notes(data, alone), error ? h("p", { class: "tone-warn" }, `Can't update the history: ${error}.`) : null));
 }
 
 function moment(at) {
@@ -83,8 +83,8 @@ function key(name, label, value) {
   return h("span", {}, h("span", { class: `key ${name}` }), label, value ? [" ", value] : null);
 }
 
-function notes(series) {
-  return h("p", { class: "legend" }, key("band-overflow", "Overflow"), key("band-incident", "Incident"), key("key-mark", "Switch"),
+function notes(series, alone) {
+  return h("p", { class: "legend" }, alone ? null : key("band-overflow", "Overflow"), key("band-incident", "Incident"), alone ? null : key("key-mark", "Switch"),
     quiet(`Times are in UTC. Job counts are the peak per ${span(series.step)} interval. Queue times are rounded up${series.estimated ? " and partly estimated" : ""}.`));
 }
 

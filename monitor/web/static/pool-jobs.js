@@ -4,7 +4,7 @@ import { resource } from "./api.js";
 import { h } from "./dom.js";
 import { card, command, empty, external, quiet } from "./parts.js";
 import { span, stamp } from "./time.js";
-import { sentence } from "./words.js";
+import { capital, sentence } from "./words.js";
 
 const SHOWN = 5;
 const PARTS = { limit: "at maxRunners", arc: "waiting for ARC", node: "waiting for a node", start: "for image and start", connect: "connecting" };
@@ -14,7 +14,7 @@ export function poolJobs(pool) {
   const [lost, longest] = [load({ outcome: "lost" }), load({ order: "longest-wait" })];
   const quoted = /^[\w.-]+$/.test(pool) ? pool : `'${pool.replaceAll("'", "'\\''")}'`;
   return h("div", { class: "side-by-side", "data-key": "jobs" },
-    card("Lost jobs", quiet("Last 7 days"), list(lost, "No lost jobs were recorded.", (job) => sentence(job.cause.replaceAll("-", " "))),
+    card("Lost jobs", quiet("Last 7 days"), list(lost, "No lost jobs were recorded.", (job) => sentence(capital(job.cause.replaceAll("-", " ")))),
       lost.data?.next ? h("p", { class: "row" }, command(`arc-monitor history --jobs ${quoted} --outcome lost --since 7d`)) : null,
       lost.data?.notes.length ? h("p", { class: "quiet footnote" }, lost.data.notes.join(" ")) : null),
     card("Longest queue times", h("a", { href: `/usage?${new URLSearchParams({ pool })}` }, "Show usage"), list(longest, "No queue times were recorded in the last 7 days.", waited)));
@@ -32,5 +32,5 @@ function list({ data, error }, none, detail) {
 
 function waited({ queue_seconds: seconds, waited: parts }) {
   const [part, most] = Object.entries(parts).reduce((found, entry) => (entry[1] > found[1] ? entry : found));
-  return [h("strong", {}, span(seconds)), PARTS[part] ? `, ${most === seconds ? "all" : span(most)} of it ${PARTS[part]}.` : "."];
+  return [h("strong", {}, span(seconds)), PARTS[part] ? `, ${Math.round((100 * most) / seconds)}% of it ${PARTS[part]}.` : "."];
 }

@@ -22,15 +22,18 @@ export function pool(status, name) {
   const open = status.overview.incidents.filter((each) => each.id === row.incident);
   const past = poolSeries(name).data?.incidents.filter((each) => each.state === "resolved") ?? [];
   const switches = allSwitches(status).filter((each) => each.pools.includes(name));
+  // One cluster is a complete setup, so its page says nothing about failover.
+  const alone = item.members.length === 1 && !item.last_resort;
+  const layout = [badge([MODE[item.mode] ?? item.mode]), badge([item.serve === "all" ? "Active/active" : "Active/standby"])];
   return [
     heading([h("span", {}, name), " ", state(poolState(row))], [SERVICE_MEANING[row.state], " ", routine(item, row)],
-      h("p", { class: "chips" }, badge([MODE[item.mode] ?? item.mode]), badge([item.serve === "all" ? "Active/active" : "Active/standby"]), dashboard(status, "pool", name))),
+      h("p", { class: "chips" }, alone ? null : layout, dashboard(status, "pool", name))),
     open.length ? card("Open incident", null, openIncidents(status, open)) : null,
     notices(status, name),
     keyFigures(item, row),
-    poolCharts(name),
+    poolCharts(name, alone),
     card("Clusters", null, members(item)),
-    card("Failover", null, h("div", { class: "card-body" }, failover(item))),
+    alone ? problems(item) : card("Failover", null, h("div", { class: "card-body" }, failover(item))),
     poolJobs(name),
     capacity(item),
     switches.length ? card("Recent switches", null, switches.map(switchEntry)) : null,
@@ -54,6 +57,10 @@ function keyFigures(item, row) {
     ["On time, 7 days", achieved(objective), `Objective: ${percent(objective.percent)} within ${span(objective.within)}`],
     ["Failed", failed ?? missing("Not tracked"), failed === null ? "Not tracked" : `Out of ${count(failed + (succeeded ?? 0), "job")} in the last ${span(window)}`],
   ]);
+}
+
+function problems({ verdict }) {
+  return verdict?.findings.length ? card("Findings", null, h("div", { class: "card-body" }, findings(verdict))) : null;
 }
 
 function failover(item) {

@@ -42,7 +42,7 @@ export function thisWeek() {
   const { data } = resource("/api/v1/report?since=7d&top=0", RELOAD_SECONDS);
   if (!data?.job_usage) return null;
   return h("section", { class: "week", "aria-label": "Last 7 days", "data-key": "week" },
-    h("header", {}, h("h2", {}, "Last 7 days"), h("a", { href: "/usage" }, "Show usage")), keyFigures(data.pools, data.job_usage));
+    h("header", {}, h("h2", {}, "Last 7 days"), h("a", { href: "/usage" }, data.notes.length ? "Some jobs may be missing" : "Show usage")), keyFigures(data.pools, data.job_usage));
 }
 
 function segments(label, name, choices, current) {
@@ -124,7 +124,7 @@ function breakdown(found) {
     table(`Usage by ${GROUPS[group].toLowerCase()}`, [GROUPS[group], ...columns(found)], [
       ...(all ? ofJobs : ofJobs.slice(0, LINES_SHOWN)).map(row), ...more, ...rest.map(row),
       [h("strong", {}, "Total"), ...cells(found, { kind: "total", figures: found.total, before: found.before }, most)],
-    ])), found.before ? h("p", { class: "quiet footnote" }, "Small figures and the marks on the bars show the period before.") : null);
+    ])), found.before ? h("p", { class: "quiet footnote" }, "Small figures, and marks on bars, show the period before.") : null);
 }
 
 function columns({ total }) {
@@ -145,7 +145,7 @@ function cells({ total }, { kind, figures: now, before }, most) {
 function byPool(pools, fleet) {
   const used = pools.filter((pool) => pool.job_usage).sort((one, other) => other.job_usage.total.runner_hours - one.job_usage.total.runner_hours);
   const most = Math.max(...used.flatMap(({ job_usage: own }) => [own.total.runner_hours, own.before?.runner_hours ?? 0]));
-  const list = (items) => h("div", { class: "figures-table" }, table("Usage by pool", ["Pool", ...columns(fleet), "Most queue time"], items.map(({ name, job_usage: own }) => [
+  const list = (items) => h("div", { class: "figures-table optional-end" }, table("Usage by pool", ["Pool", ...columns(fleet), "Most queue time"], items.map(({ name, job_usage: own }) => [
     h("a", { href: withOptions({ pool: name, all: "" }) }, name), ...cells(fleet, { kind: "jobs", figures: own.total, before: own.before }, most),
     own.waits.length ? largest(own.waits).title : null,
   ])));

@@ -1,0 +1,104 @@
+"""The usage view, the overview's week, and a pool's jobs and capacity, with 2 pools and with 60."""
+
+import time
+from dataclasses import replace
+
+import pytest
+from msgspec import structs
+from playwright.sync_api import expect
+from support import samples
+from support.samples.fleet import CONNECTION, pool_of
+from support.web import axe, fleets
+from support.web.browser import HOSTILE, SCREENSHOTS, SIZES, browser, visit
+from support.web.sample_history import aside
+from support.web.sample_jobs import rows_of, store_rows, store_samples
+from support.web.site import LastShown, serving
+
+from monitor.model.fleet import Cluster, Fleet, Policy
+from monitor.model.text import HOUR
+from monitor.store.sqlite import SqliteStore
+
+__all__ = ["browser"]
+pytestmark = pytest.mark.real("chromium")
+
+MANY_REPOSITORIES = tuple(f"acme/{team}-{part}" for team in fleets.TEAMS for part in ("service", "deployment-tools"))
+
+
+def two_pools(now):
+    priced = Policy(runner_hour_price=0.2)
+    pools = [pool_of("linux", ["east-1", "west-1"], priced), pool_of("gpu", ["east-1"], priced)]
+    clusters = {"east-1": Cluster("east-1", "us-east"), "west-1": Cluster("west-1", "us-west")}
+    return fleets.loaded(samples.all_healthy(now, Fleet(clusters, {pool.name: pool for pool in pools}, (CONNECTION,))))
+
+
+def with_small_standby(status, pool):
+    cluster = pool.members[1].cluster
+    seen = status.snapshot.clusters[cluster]
+    small = replace(seen, scale_sets=tuple(replace(one, max_runners=4) for one in seen.scale_sets))
+    return replace(status, snapshot=replace(status.snapshot, clusters={**status.snapshot.clusters, cluster: small}))
+
+
+@pytest.fixture(scope="module", params=[two_pools, fleets.healthy_day])
+def site(request, tmp_path_factory):
+    """A fleet whose first pool is busy and has a standby of 4. Its newest job is lost, and has a hostile name."""
+    status, clock = request.param(time.time()), LastShown()
+    first, *others = status.fleet.pools.values()
+    rows = rows_of(first.name, first.members[0].cluster, status.at, days=15, limit=40, largest_run=30)
+    rows[-1] = structs.replace(rows[-1], name=HOSTILE, workflow=HOSTILE, cause="evicted")
+    for pool in others:
+        traffic = {"runs_a_day": 1, "repositories": MANY_REPOSITORIES} if len(others) > 1 else {}
+        rows += rows_of(pool.name, pool.members[0].cluster, status.at, days=15, limit=40, **traffic)
+    store = SqliteStore.open(str(tmp_path_factory.mktemp("usage") / "store.db"), clock)
+    aside(store_rows(store, rows, status.at))
+    aside(store_samples(store, rows, step=6 * HOUR))
+    with serving(clock=clock, store=store) as served:
+        served.show(with_small_standby(status, first))
+        clock.at, served.pools = status.at, list(status.fleet.pools)
+        yield served
+        assert served.complaints == []
+    aside(store.close())
+
+
+@pytest.mark.real("axe-core")
+@pytest.mark.parametrize(
+    ("view", "path", "texts"),
+    [
+        ("week", "", ["Last 7 days", "Runner hours"]),
+        ("usage", "usage", ["Idle and starting runners", "Image and start: Use a smaller runner image"]),
+        ("capacity", "pools/{pool}", ["is too small", "maxRunners: ", HOSTILE, "at maxRunners"]),
+    ],
+)
+def test_view_has_its_answer_fits_and_is_accessible(browser, site, view, path, texts):
+    page = visit(browser, site, path.format(pool=site.pools[0]))
+    for text in texts:
+        expect(page.locator(".view")).to_contain_text(text)
+    page.evaluate(axe.script().read_text())
+    SCREENSHOTS.mkdir(parents=True, exist_ok=True)
+    for size, viewport in SIZES.items():
+        page.set_viewport_size(viewport)
+        page.screenshot(path=SCREENSHOTS / f"{view}-{len(site.pools)}-pools-{size}.png", full_page=True)
+        assert page.evaluate("document.documentElement.scrollWidth") <= viewport["width"]
+    violations = page.evaluate("axe.run(document, {resultTypes: ['violations']})")["violations"]
+    assert [one["id"] for one in violations if one["impact"] in {"serious", "critical"}] == []
+    assert page.evaluate("window.pwned") is None
+    page.close()
+
+
+def test_pool_and_grouping_are_in_the_address(browser, site):
+    page = visit(browser, site, "usage")
+    page.get_by_label("Pool", exact=True).select_option(site.pools[0])
+    page.get_by_role("link", name="Workflow").click()
+    expect(page.get_by_role("rowheader", name=HOSTILE)).to_be_visible()
+    assert page.url.endswith(f"/usage?pool={site.pools[0]}&by=workflows")
+    page.close()
+
+
+def test_second_pool_gets_no_advice_on_a_standby(browser, site):
+    """Of two pools, it has one cluster. Of 60, it has too few jobs."""
+    page = visit(browser, site, f"pools/{site.pools[1]}")
+    card = page.get_by_role("region", name="Capacity")
+    expect(card).to_contain_text("Warm runners" if len(site.pools) == 2 else "No advice yet")
+    assert not any(word in card.inner_text().lower() for word in ("fail", "standby", "second cluster"))
+    words = page.locator("main").inner_text().lower()
+    assert any(word in words for word in ("failover", "standby", "overflow")) == (len(site.pools) > 2)
+    page.close()
