@@ -28,6 +28,7 @@ because other credentials [may see only part of a group's access list](github.md
 | a pool's `canary_workflow` | `actions=write` on its repository |
 | `rescue: auto`, and `arc-monitor stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
 | finding jobs that can't fail over, in workflow files | `contents=read`; an App uses it in a separate token |
+| re-running a lost job that ended as cancelled | `checks=read`, which shows that no user cancelled it |
 | enterprise runner groups | a classic token with `manage_runners:enterprise`; GitHub accepts no other type |
 | using a classic token | `admin:org` for an organization; `repo` for a repository or a private sentinel repository |
 

@@ -126,6 +126,8 @@ class Rights(StrEnum):
     """Cancelling and re-running, which an operator may ask for although no setting enables it."""
     FILES = "files"
     """Reading workflow files. That permission covers all source code, so the token for polls does not have it."""
+    CHECKS = "checks"
+    """Reading why a lost job was cancelled."""
 
 
 class Credentials(Protocol):
@@ -283,8 +285,9 @@ class AppCredentials:
         self._key_files = (key.private_key_file, *key.further_key_files)
         self._asked = {Rights.READ: _choices(access, reading), Rights.WRITE: _choices(access, writing)}
         self._asked[Rights.RUNS] = ({"actions": "write", "metadata": "read"},)
-        # Without the optional permission, the token for polls still reads the files of public repositories.
+        # Without an optional permission, the token for polls can still read public repositories.
         self._asked[Rights.FILES] = (WORKFLOW_FILES, *self._asked[Rights.READ])
+        self._asked[Rights.CHECKS] = ({"checks": "read", "metadata": "read"}, *self._asked[Rights.READ])
         self._held: dict[Rights, _Installed] = {}
         self._again_at = -math.inf
         self._locks = {rights: asyncio.Lock() for rights in Rights}

@@ -208,7 +208,7 @@ class GitHubClient:
         lane = Lane.CONTROL if fresh else Lane.MONITOR
         async with self._slots[lane]:
             self._admit(lane, essential=meter is not None and meter.essential)
-            reply = await self._get(path, params, lane, shape, rights)
+            reply = await self._get(path, params, lane, shape, rights, keep=meter is None or meter.cached)
         if meter is not None:
             meter.counted += not reply.from_cache
         return reply
@@ -380,7 +380,7 @@ class GitHubClient:
         await self.http.close()
 
     async def _get(
-        self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any, rights: Rights
+        self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any, rights: Rights, *, keep: bool
     ) -> Reply[Any]:
         what = f"GET {path.partition('?')[0]}"
         key = (path, tuple(sorted((name, str(value)) for name, value in (params or {}).items())), shape)
@@ -402,7 +402,7 @@ class GitHubClient:
         link = response.headers.get("link", "")
         following = _NEXT.search(link)
         entry = Kept(response.headers.get("etag", ""), data, following[1] if following else "", bool(link))
-        if lane is Lane.MONITOR:
+        if lane is Lane.MONITOR and keep:
             self._etags.keep(key, token, entry, response.body)
         return Reply(data, response.status, False, request_id(response), at, entry.next_url, entry.linked)
 
