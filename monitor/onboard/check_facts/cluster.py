@@ -27,6 +27,7 @@ _ARC = "actions.github.com"
 _GROUPS = (_ARC, "actions.summerwind.dev")
 """API groups of ARC's scale sets, and of its older mode."""
 _NO_SUCH_POD = "arc-monitor-check"
+_SHORT_JOBS = "jobs that are shorter than a poll are missing from the job log, or have no repository there"
 
 
 class _Version(msgspec.Struct, frozen=True, rename="camel"):
@@ -162,6 +163,8 @@ def _rights(access: ClusterAccess, home: str) -> Iterator[Right]:
     for namespace in there if access.controller_namespace else ():
         if namespace != access.controller_namespace:
             yield Right("watch", list_reader.PODS.plural, "", namespace, missed=NOT_WATCHED)
+    for namespace in there:
+        yield Right("watch", list_reader.RUNNERS.plural, list_reader.RUNNERS.group, namespace, missed=_SHORT_JOBS)
     yield Right("get", "pods/log", "", home or "default")
     if access.listener_metrics:
         yield Right("get", "pods/proxy", "", home or "default")

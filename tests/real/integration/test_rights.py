@@ -81,8 +81,12 @@ def test_each_missing_permission_fails_the_check_and_is_named(
     with site.region.without_right(resource, verb):
         code, rows = site.check()
 
-    assert code == Exit.CHECK_FAILED
     failed = {name: row for name, row in rows.items() if row["result"] == "fail"}
+    if (resource, verb) == ("ephemeralrunners", "watch"):  # roles of earlier releases lack it
+        assert (code, failed) == (Exit.OK, {})
+        assert "missing from the job log" in rows[check_of(resource, verb)]["text"]
+        return
+    assert code == Exit.CHECK_FAILED
     assert list(failed) == [check_of(resource, verb)]
     rule = json.dumps({"apiGroups": [group], "resources": [resource], "verbs": [verb]})
     [hint] = [row["hint"] for row in failed.values()]

@@ -111,6 +111,13 @@ def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
     assert f"group {group} is hard-coded in {name}/ci.yml" in rows["pool linux", "pinned workflows"]["text"]
 
 
+def test_role_without_the_watch_on_runners_passes_and_says_what_is_missed(site, check):
+    with fault("api_forbidden", cluster=AWAY, resource="watch ephemeralrunners")(site):
+        code, rows = check()
+    assert (code, bad(rows)) == (Exit.OK, {})
+    assert "missing from the job log" in rows[f"cluster {AWAY}", "watch ephemeralrunners"]["text"]
+
+
 WORKFLOW_CHECKS = {"pinned workflows", "workflow files", "repeatable workflows"}
 IN_MATRIX = "jobs: {a: {runs-on: {group: '${{ matrix.g }}'}, strategy: {matrix: {g: [GROUP]}}}}"
 CALLED = "on: {workflow_call: {inputs: {g: {}}}}\njobs: {a: {runs-on: {group: '${{ inputs.g }}'}}}"
