@@ -85,7 +85,14 @@ async def write_plan(
     again += f" --github {quoted(wanted.github)}" if wanted.github else ""
     notes = list(_unread(found))
     plan = make_plan(
-        survey, target, choices, progress, permissions=permissions, again=f"{again} --output .", notes=notes
+        survey,
+        target,
+        choices,
+        progress,
+        permissions=permissions,
+        again=f"{again} --output .",
+        notes=notes,
+        capacity_report=wanted.command("report --since 14d --capacity", () if wanted.every else wanted.contexts),
     )
     kept = folder.write(plan.files | shipped_files(), choices, frozenset({CONFIG} if progress.config else ()))
     *lines, last = checklist(plan, str(path / PLAN))

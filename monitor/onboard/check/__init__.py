@@ -4,7 +4,7 @@ Pure: no IO, no clock. ``arc-monitor check`` gathers the facts and prints the ta
 which problems should be fixed: access, fleet, policy.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from math import inf
 
@@ -15,6 +15,7 @@ from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.forecast import groups, obstacles
 from monitor.decide.situation import Situation, observed
 from monitor.model.fleet import Fleet, Mode
+from monitor.model.shortfall import Shortfall
 from monitor.model.status import TakeoverOutcome
 from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
@@ -22,7 +23,9 @@ from monitor.onboard.check.access import cluster_rows, connection_rows, surround
 from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows, unchecked_workflow_rows
 from monitor.onboard.check.recommendations import recommendation_rows, repeatable_rows
 from monitor.onboard.check.results import Area, Facts, Result, Row, worst
+from monitor.onboard.check.standby_size import STANDBY_SIZE, shortfalls_now, standby_size_rows
 from monitor.onboard.check.time_to_switch import fleet_rows, time_rows
+from monitor.records.standby_size import with_shortfalls
 from monitor.replay.takeover import Present, takeovers
 
 __all__ = ["Facts", "Result", "Row", "preflight", "worst"]
@@ -30,7 +33,7 @@ __all__ = ["Facts", "Result", "Row", "preflight", "worst"]
 TAKEOVER = "if it fails now"
 """Name of the check that shows which cluster would take over a pool."""
 
-_EXPLAIN_NO_TAKEOVER = frozenset({TAKEOVER, "workflow files", "links"})
+_EXPLAIN_NO_TAKEOVER = frozenset({TAKEOVER, STANDBY_SIZE, "workflow files", "links"})
 """Checks whose warnings are never the reason that no cluster would take over."""
 
 
@@ -60,7 +63,9 @@ def _rows(facts: Facts) -> Iterator[Row]:
         yield from pool_rows(pool, facts)
         yield from pinned_rows(view.pools[pool.name], facts)
         yield from time_rows(pool, fleet.timing, fleet.thresholds)
-    yield from _failover(Present(patient, memory, facts.snapshot, assessment, Situation({})))
+    shortfalls = shortfalls_now(facts, assessment)
+    yield from standby_size_rows(facts, assessment, shortfalls)
+    yield from _failover(Present(patient, memory, facts.snapshot, assessment, Situation({})), shortfalls)
     yield from fleet_rows(fleet)
     yield from surroundings_rows(facts)
     yield from (Area("configuration").warned("advice", advice) for advice in facts.advice)
@@ -82,7 +87,7 @@ def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
             yield Area(f"member {finding.subject.name}").warned("queued jobs", finding.sentence, finding.hints[0])
 
 
-def _failover(present: Present) -> Iterator[Row]:
+def _failover(present: Present, shortfalls: Mapping[str, Shortfall]) -> Iterator[Row]:
     """Yield whether each pool would switch according to its mode, given a ready standby, and what it would do now.
 
     Stored state, such as a pause or a fence, is not available here.
@@ -92,7 +97,7 @@ def _failover(present: Present) -> Iterator[Row]:
     states = {name: observed(pool, assessment.gates) for name, pool in fleet.pools.items()} if read else None
     found = obstacles(fleet, states, assessment.unmanaged)
     together = {name: str(group) for group in groups(fleet, assessment.unmanaged) for name in group.pools}
-    now = takeovers(replace(present, situation=Situation(states))) if states else {}
+    now = with_shortfalls(takeovers(replace(present, situation=Situation(states))), shortfalls) if states else {}
     for name, pool in fleet.pools.items():
         area = Area(f"pool {name}")
         if (takeover := now.get(name)) is not None:

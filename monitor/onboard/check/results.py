@@ -18,6 +18,7 @@ from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.text import count, is_command, plain
 from monitor.model.workflow_requests import WorkflowRequests
+from monitor.records.schema import ChoreDoc
 
 
 class Result(StrEnum):
@@ -328,6 +329,7 @@ class Surroundings:
         web: whether the web address is free, or used by the daemon itself.
         in_pod: this process runs in a Kubernetes cluster.
         states_beside: names of other stores in the namespace, if the configured one is empty.
+        small_standbys: the running daemon's item on standbys that are too small; None if there is no such item.
     """
 
     status_page: StatusObservation | None = None
@@ -336,6 +338,7 @@ class Surroundings:
     web: Tried = NOT_TRIED
     in_pod: bool = False
     states_beside: tuple[str, ...] = ()
+    small_standbys: ChoreDoc | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,12 +15,17 @@ from monitor.model.errors import MonitorError, Permanent, Transient, Unauthorise
 from monitor.model.github import StatusObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import AlertmanagerAccess, ManagementAccess, Settings, StoreSettings, TlsFiles, WebSettings
+from monitor.model.shortfall import STANDBY_TOO_SMALL
 from monitor.model.signal import UnknownCause
 from monitor.notify.delivery import authorization
 from monitor.observe.kubernetes.management import ManagementTransport, connect_management
 from monitor.observe.kubernetes.transport import NAMES_ONLY
 from monitor.observe.status_page import StatusPageProbe
 from monitor.onboard.check.results import Surroundings, Tried
+from monitor.records.schema import ChoreDoc
+from monitor.status.schema import decode
+from monitor.store.opening import open_store
+from monitor.store.sqlite_file import published
 from monitor.web.auth import tokens
 from monitor.web.server import Certificate
 
@@ -30,6 +35,9 @@ TIMEOUTS = 3.0
 T = TypeVar("T")
 
 _TIMED_OUT = "timed out"
+
+_STATUS_VALID_FOR = 600.0
+"""Seconds after which a stored status is not that of a running daemon."""
 
 
 async def in_time(work: Awaitable[T], limit: float) -> T | None:
@@ -170,11 +178,12 @@ async def surroundings(settings: Settings, clock: Clock, seams: Seams) -> Surrou
     limit = TIMEOUTS * settings.fleet.timing.request_timeout
     access = settings.alertmanager
     kept = settings.store.kubernetes
-    page, alertmanagers, web, store = await asyncio.gather(
+    page, alertmanagers, web, store, small_standbys = await asyncio.gather(
         _page(settings, clock, seams, limit),
         asyncio.gather(*(tried(_alertmanager(settings, access, url, seams), limit) for url in access.urls)),
         _web(settings, seams, limit),
         store_tried(settings.store, settings.fleet.timing.request_timeout, limit),
+        in_time(_small_standbys(settings, clock), limit),
     )
     return Surroundings(
         status_page=page,
@@ -183,7 +192,28 @@ async def surroundings(settings: Settings, clock: Clock, seams: Seams) -> Surrou
         web=web,
         states_beside=await states_beside(kept, settings.fleet.timing.request_timeout) if kept else (),
         in_pod="KUBERNETES_SERVICE_HOST" in os.environ,
+        small_standbys=small_standbys,
     )
+
+
+async def _small_standbys(settings: Settings, clock: Clock) -> ChoreDoc | None:
+    """Return what a running daemon's checklist says about the size of standbys. Raises the store's errors."""
+    if settings.store.kubernetes is not None:
+        store = open_store(settings.store, settings.fleet.timing, clock, must_exist=True)
+        try:
+            found = await store.published()
+        finally:
+            await store.close()
+    else:  # opening the file as a store could upgrade it
+        path = settings.store.sqlite
+        found = await asyncio.to_thread(lambda: published(path) if os.access(path, os.R_OK) else None)
+    if found is None or clock.now() - found[0] > _STATUS_VALID_FOR:
+        return None
+    try:
+        overview = decode(found[1]).overview
+    except msgspec.DecodeError:
+        return None
+    return next((chore for chore in overview.checklist if chore.code == STANDBY_TOO_SMALL), None) if overview else None
 
 
 async def _page(settings: Settings, clock: Clock, seams: Seams, limit: float) -> StatusObservation | None:

@@ -4,13 +4,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from monitor.config import parse
+from monitor.model.capacity import MemberLimits
 from monitor.model.text import count, inline, listed, name_list, plain
 from monitor.model.urls import Scope
 from monitor.onboard.setup import arc_steps, daemon_steps, github_steps
 from monitor.onboard.setup.config_files import CONFIG, chart_values, laptop_config, repeatable
 from monitor.onboard.setup.step import Commands, Step
 from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
-from monitor.onboard.setup.target import CANARY_WORKFLOW, Target
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Pool, Target
+from monitor.records.standby_size import shortfall, smaller_standby
+from monitor.replay.capacity import Question
 
 PLAN = "PLAN.md"
 
@@ -46,6 +49,7 @@ class Plan:
         config: the generated ``config.yaml``, even if the operator's own is in use.
         again: the command that writes the plan again, from its folder.
         notes: what to know before the first step.
+        capacity_report: the command that shows which limits the pools need; empty if there is none.
     """
 
     target: Target
@@ -53,6 +57,7 @@ class Plan:
     config: str
     again: str
     notes: tuple[str, ...]
+    capacity_report: str = ""
 
     @property
     def due(self) -> list[int]:
@@ -84,6 +89,7 @@ def make_plan(
     permissions: Mapping[str, str],
     again: str,
     notes: Sequence[str] = (),
+    capacity_report: str = "",
 ) -> Plan:
     """Return the plan.
 
@@ -95,6 +101,7 @@ def make_plan(
         permissions: what the GitHub App needs.
         again: the command that writes the plan again, from its folder.
         notes: on what could not be read.
+        capacity_report: the command that shows which limits the pools need.
 
     Raises:
         ConfigError: the operator's ``config.yaml`` is invalid.
@@ -119,7 +126,9 @@ def make_plan(
         daemon_steps.auto_step(fleet),
         daemon_steps.chart_step(chart_values(config), again),
     ]
-    return Plan(target, tuple(steps), generated, again, (*notes, *target.notes, *_cautions(survey, target)))
+    return Plan(
+        target, tuple(steps), generated, again, (*notes, *target.notes, *_cautions(survey, target)), capacity_report
+    )
 
 
 def _cautions(survey: Survey, target: Target) -> Iterator[str]:
@@ -132,6 +141,7 @@ def _cautions(survey: Survey, target: Target) -> Iterator[str]:
             "The plan adds no canary workflow, so a drill needs a real job."
         )
     yield from _pinned(survey, target)
+    yield from filter(None, (_small_standby(pool, target) for pool in target.pools))
     if candidates := repeatable(survey, target):
         yield (
             f"{count(len(candidates), 'workflow')} may be safe to repeat: {plain(name_list(candidates))}. For faster "
@@ -139,6 +149,23 @@ def _cautions(survey: Survey, target: Target) -> Iterator[str]:
         )
     if not survey.sentinels:
         yield f"No recent jobs were found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
+
+
+def _small_standby(pool: Pool, target: Target) -> str:
+    """Return a note if a pool's standby allows fewer runners than it needs now, or than the cluster it replaces."""
+    members = [
+        MemberLimits(
+            member.cluster.name,
+            member.cluster.region or member.cluster.name,
+            max_runners=member.source.scale_set.max_runners,
+            active=target.layout.all_active or member is pool.members[0],
+        )
+        for member in pool.members
+    ]
+    question = Question(pool.name, members)
+    short = shortfall(question, sum(member.source.runners_needed for member in pool.members if not member.missing))
+    text = short.forecast if short else smaller_standby(question)
+    return text and f"{text} The plan's section on capacity shows how to find the right limit."
 
 
 def _pinned(survey: Survey, target: Target) -> Iterator[str]:
@@ -188,6 +215,10 @@ def _markdown(plan: Plan) -> Iterator[str]:
     for layout, (how, when) in LAYOUTS.items():
         rows.append(f"| `{layout}`{' **(this plan)**' if layout is plan.target.layout else ''} | {how} | {when} |")
     yield "\n".join(rows)
+    if plan.capacity_report:
+        yield "## Capacity"
+        yield "To see which `maxRunners` a standby needs, replay your jobs of the last two weeks. This needs no daemon:"
+        yield _fenced([plan.capacity_report])
     for number, step in enumerate(plan.steps, 1):
         yield f"## {number}. {step.title}"
         blocks = ("Done.",) if step.done else step.blocks

@@ -37,6 +37,14 @@ class Installation:
         """Its runner group."""
         return self.scale_set.registered_group or self.scale_set.runner_group or "Default"
 
+    @property
+    def runners_needed(self) -> int:
+        """The runners that it wants at this moment, without its warm ones."""
+        own = self.scale_set.namespace, self.scale_set.name
+        runner_sets = (self.cluster.seen.runner_sets if self.cluster.seen else None) or ()
+        desired = sum(each.desired for each in runner_sets if (each.namespace, each.scale_set) == own)
+        return max(0, desired - self.scale_set.min_runners)
+
     def duplicates(self, other: "Installation") -> bool:
         """Return whether both are the same scale set at GitHub."""
         mine, theirs = self.scale_set, other.scale_set
@@ -198,7 +206,8 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     _refuse_equal_names(pools)
     if not pools:
         raise Permanent(
-            "no scale set is installed in two clusters; add a second cluster with --context (it doesn't need ARC yet)"
+            "no scale set is installed in two clusters; add a second cluster with --context (it doesn't need ARC yet)."
+            " To see how large it has to be, run arc-monitor report --capacity with the same --context"
         )
     involved = {member.cluster.name for pool in pools for member in pool.members}
     used = tuple(cluster for cluster in clusters if cluster.name in involved)

@@ -76,6 +76,13 @@ async def test_active_active_plan_has_the_failback_that_scenario_w11_tests(open_
     assert named("W11").fleet.policy.items() <= (config["defaults"] | config["pools"]["arc-runner-set"]).items()
 
 
+async def test_plan_names_a_small_standby_and_the_report_that_sizes_it(open_site):
+    limits = CONFLICT.replace("arc-runner-set: {}}}\n  us", "arc-runner-set: {max_runners: 60}}}\n  us")
+    site = await open_site(limits.replace("arc-runner-set: {}", "arc-runner-set: {max_runners: 2}"))
+    assert "maxRunners is 2 in us, " in await site.setup()
+    assert "arc-monitor report --since 14d --capacity --token-file" in (site.plan / "PLAN.md").read_text()
+
+
 async def test_second_run_keeps_choices_and_edits(open_site):
     site = await open_site()
     await site.setup("--layout", "active-active")
