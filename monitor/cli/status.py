@@ -18,6 +18,7 @@ from monitor.cli.options import (
     ConfigOption,
     ContextsOption,
     Exit,
+    GitHubTokenOption,
     JobTokenOption,
     KubeconfigOption,
     Output,
@@ -347,12 +348,18 @@ def report(
         typer.Option("--format", help="Report format. html is a single file with charts; json matches the API."),
     ] = ReportForm.MARKDOWN,
     file: Annotated[Path | None, typer.Option("--file", help="Output file. Default: standard output.")] = None,
+    contexts: ContextsOption = None,
+    every: AllContextsOption = False,
+    kubeconfig: KubeconfigOption = None,
+    token_file: GitHubTokenOption = None,
 ) -> None:
     """Generate a report on a switch, an incident or a period.
 
     A switch report covers the reason, evidence, timeline, API requests and follow-up tasks. With --since, the report
     covers each pool's objective, incidents, runner hours and cost by region, repository and workflow, and where the
     queue time went. With --capacity, it shows which minRunners and maxRunners each pool needs.
+
+    With --context or --all-contexts, it needs no daemon, and reads the period's jobs from GitHub's history.
     """
     import asyncio
 
@@ -362,6 +369,17 @@ def report(
     from monitor.reports import incident, page
     from monitor.status.switches import switch_doc
 
+    if contexts or every:
+        from monitor.cli.check import select_targets
+        from monitor.cli.first_report import first_report
+
+        refuse_options("with --context or --all-contexts, the report doesn't use a daemon", config=config)
+        if not (since or capacity):
+            raise UsageError("with --context or --all-contexts, specify a period such as --since 7d")
+        seconds, wanted = _seconds(since or "14d"), select_targets(contexts, kubeconfig, token_file, every=every)
+        _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity), file)
+        return
+    refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, token_file=token_file)
     if not (switch or since or capacity):
         raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
     if since or capacity:

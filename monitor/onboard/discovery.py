@@ -78,8 +78,10 @@ class Wanted:
         return f"arc-monitor {name}{given}{chosen}"
 
 
-async def discover(wanted: Wanted, clock: Clock, seams: Seams, on_progress: OnProgress = lambda _: None) -> Discovery:
-    """Inspect the clusters, and GitHub if there is a token.
+async def discover(
+    wanted: Wanted, clock: Clock, seams: Seams, on_progress: OnProgress = lambda _: None, *, ask_github: bool = True
+) -> Discovery:
+    """Inspect the clusters, and with ``ask_github`` also GitHub if there is a token.
 
     Raises:
         Permanent: GitHub refuses the token of ``wanted.token_file``, or it can't be read.
@@ -128,7 +130,10 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, on_progress: OnPr
             )
             for name, offered in zip(used, metrics, strict=True)
         )
-        found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
+        if ask_github:
+            found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
+        else:
+            found = replace(found, settings=parse(draft(drafted, wanted.token_file), SOURCE))
         alive = {name: probes[name] for name in seen}
         unread = [context for context, one in out.items() if one.why is Absence.UNREADABLE]
         return replace(await judge(found, alive, clock, on_progress), compare=_compare(wanted, unread))

@@ -1,0 +1,254 @@
+"""A report on the first day, without a daemon: the limits come from the clusters, and the jobs from GitHub."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from monitor.daemon.components import Seams
+from monitor.model.capacity import CapacityDoc
+from monitor.model.errors import Permanent
+from monitor.model.fleet import Fleet, Pool, Timing
+from monitor.model.github import FurtherLabels, JobRouting
+from monitor.model.job_log import JobRow, Outcome
+from monitor.model.ports import Clock
+from monitor.model.settings import GitHubAccess
+from monitor.model.text import HOUR, count, name_list, plain
+from monitor.model.urls import Scope
+from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.ended_jobs import report_of
+from monitor.observe.github.job_history import History, HistoryReader
+from monitor.observe.github.probe import RestProbe
+from monitor.observe.github.schemas import WorkflowJobShape
+from monitor.observe.github.user_token import user_token
+from monitor.onboard.discovery import OnProgress, Wanted, discover
+from monitor.onboard.discovery_report import Absence, Discovery
+from monitor.records.capacity import limits_in, question_for
+from monitor.records.job_usage import Period
+from monitor.records.objective import objective_doc, objective_seconds
+from monitor.records.review import with_job_usage
+from monitor.records.schema import PoolReviewDoc, ReviewDoc
+from monitor.replay.capacity import capacity
+from monitor.replay.starts import quantile
+from monitor.reports.markdown import minute
+
+_HOSTED_GROUP = "GitHub Actions"
+"""The runner group of GitHub's own standard runners."""
+
+_ACTIVE_SHARE = 0.1
+"""Share of a pool's jobs from which a cluster counts as active. A standby gets fewer, in drills and outages."""
+
+_BLIND_SPOTS = (
+    "GitHub's history doesn't show idle runners, lost runners or what a job waited for. Its queue times include the"
+    " wait for an approval or a concurrency group."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class PastJobs:
+    """The finished jobs of the pools that were found in the clusters.
+
+    Attributes:
+        rows: oldest first.
+        notes: whole sentences on what was covered.
+    """
+
+    found: Discovery
+    fleet: Fleet
+    since: float
+    until: float
+    rows: Sequence[JobRow]
+    notes: Sequence[str]
+
+    def review(self) -> ReviewDoc:
+        """Return queue times and usage. Without a daemon there are no incidents, switches or idle runners."""
+        pools = [self._pool_review(pool) for pool in self.fleet.pools.values()]
+        review = ReviewDoc(int(self.since), self.until, pools, [], [], 0.0, {}, [], notes=list(self.notes))
+        return with_job_usage(review, self.fleet, Period.of_rows(self.rows), None)
+
+    def capacity(self) -> list[CapacityDoc]:
+        """Return the capacity of each pool."""
+        return [self._pool_capacity(pool) for pool in self.fleet.pools.values()]
+
+    def _pool_review(self, pool: Pool) -> PoolReviewDoc:
+        rows = [row for row in self.rows if row.pool == pool.name]
+        waits, within = [wait for row in rows if (wait := row.wait) is not None], objective_seconds(self.fleet, pool)
+        outcomes, on_time = Counter(row.outcome for row in rows), sum(wait <= within for wait in waits)
+        return PoolReviewDoc(
+            name=pool.name,
+            watched_hours=round((self.until - self.since) / HOUR, 2),
+            objective=objective_doc(self.fleet, pool, len(waits), on_time, estimated=False),
+            p50=round(quantile(waits, 0.5)) if waits else None,
+            p95=round(quantile(waits, 0.95)) if waits else None,
+            estimated=False,
+            succeeded=outcomes[Outcome.SUCCESS],
+            failed=outcomes[Outcome.FAILURE],
+            overflow_hours=0.0,
+            usage=[],
+        )
+
+    def _pool_capacity(self, pool: Pool) -> CapacityDoc:
+        rows = [row for row in self.rows if row.pool == pool.name]
+        ran_in = Counter(row.cluster for row in rows if row.cluster)
+        active = [cluster for cluster, jobs in ran_in.items() if jobs >= _ACTIVE_SHARE * ran_in.total()]
+        return capacity(rows, question_for(self.fleet, pool, limits_in(pool, self.found.clusters), active))
+
+
+async def read_past_jobs(
+    wanted: Wanted,
+    seconds: float,
+    pool: str,
+    clock: Clock,
+    seams: Seams,
+    *,
+    say: Callable[[str], None],
+    on_progress: OnProgress,
+) -> PastJobs:
+    """Read the clusters, and the jobs of the last ``seconds`` of one ``pool`` or of all. ``say`` shows a sentence.
+
+    Raises:
+        MonitorError: there is no scale set, no such pool or no token, or GitHub can't be read.
+    """
+    found = await discover(wanted, clock, seams, on_progress, ask_github=False)
+    if found.settings is None:
+        check = wanted.command("check", () if wanted.every else wanted.contexts)
+        raise Permanent(f"no runner scale sets found. For details, run {check}")
+    fleet = _with_pool(found.settings.fleet, pool)
+    labels = found.assessment.labels if found.assessment else {}
+    until = float(int(clock.now()))
+    since, rows, notes = until - seconds, list[JobRow](), list(_unread_clusters(found))
+    connections = dict.fromkeys(each.connection for each in fleet.pools.values())
+    for number, name in enumerate(connections):
+        access = found.settings.connections[name]
+        places = _Places(
+            [each for each in found.settings.fleet.pools.values() if each.connection == name], labels, pool
+        )
+        client = await _client(access, wanted, clock, seams)
+        try:
+            owners = await _owners(client, access, places.pools, clock)
+            repositories = [f"{access.url.owner}/{access.url.repository}"] if access.url.repository else []
+            # Organisations share the token's limit: of two, the first gets a quarter, the second a third of the rest.
+            reader = HistoryReader(client, clock, places.has, say, on_progress, parts=2 * len(connections) - number)
+            history = await reader.read(owners, repositories, until - seconds, until)
+        finally:
+            await client.close()
+        if history.since >= until:
+            raise Permanent(f"no jobs were read from {access.url.url}, because {history.stopped}. Try again later")
+        since = max(since, history.since)
+        rows += _rows(history, places)
+        notes += _coverage(history, access, until)
+    rows.sort(key=lambda row: row.at)
+    return PastJobs(found, fleet, since, until, [row for row in rows if row.at >= since], [*notes, _BLIND_SPOTS])
+
+
+def _with_pool(fleet: Fleet, name: str) -> Fleet:
+    """Return the fleet with only the pool of this name; without a name, the whole fleet."""
+    if not name:
+        return fleet
+    if name not in fleet.pools:
+        raise Permanent(f"{name!r} is not a pool. The clusters have: {', '.join(fleet.pools)}")
+    return replace(fleet, pools={name: fleet.pools[name]})
+
+
+async def _client(access: GitHubAccess, wanted: Wanted, clock: Clock, seams: Seams) -> GitHubClient:
+    login = None if wanted.token_file else await user_token(access.url)
+    if login is None and not wanted.token_file:
+        raise Permanent(
+            f"reading the jobs of {access.url.url} needs a token. Run gh auth login --hostname {access.url.host}, or"
+            " pass --token-file"
+        )
+    return seams.github(access, Timing(), clock, login)
+
+
+async def _owners(client: GitHubClient, access: GitHubAccess, pools: Sequence[Pool], clock: Clock) -> list[str]:
+    """Return the organisations whose repositories may use the pools."""
+    if access.url.scope is not Scope.ENTERPRISE:
+        return [] if access.url.repository else [access.url.owner]
+    # The REST API lists an enterprise's organisations only as the entries of its runner groups.
+    seen = await RestProbe(access, client, tuple(pools), clock, Timing(), None).complete()
+    owners = [entry.full_name for group in (seen.groups or {}).values() for entry in group.repositories or ()]
+    if not owners:
+        raise Permanent(
+            f"can't tell which organizations use the runners of {access.url.url}, because no runner group with a list"
+            " of them could be read. Run the daemon, which logs the jobs of all organizations"
+        )
+    return list(dict.fromkeys(owners))
+
+
+class _Places:
+    """Finds the pool and the cluster in which a job ran. With ``only``, the jobs of other pools have no place."""
+
+    def __init__(self, pools: Sequence[Pool], labels: FurtherLabels, only: str) -> None:
+        self.pools = pools
+        self._only = only
+        self._routing = JobRouting.of(pools, labels)
+        self._members = [member for pool in pools for member in pool.members]
+
+    def has(self, job: WorkflowJobShape) -> bool:
+        """Return whether a job ran in one of the pools."""
+        return self.of(job) is not None
+
+    def of(self, job: WorkflowJobShape) -> tuple[str, str] | None:
+        """Return a job's pool and cluster, which is empty if it is ambiguous; None for another runner's job."""
+        if not job.runner_name or job.runner_group_name == _HOSTED_GROUP:
+            return None
+        # ARC names a runner SCALE-SET-xxxxx-runner-xxxxx. That also places a job that only names a runner group.
+        scale_set = job.runner_name.casefold().rpartition("-runner-")[0].rpartition("-")[0]
+        pools = self._routing.candidates(job.labels).pools
+        members = [member for member in self._members if member.scale_set.casefold() == scale_set]
+        members = members or [member for member in self._members if member.pool in pools]
+        group = (job.runner_group_name or "").casefold()
+        # A job that ran before its scale set moved to another group still belongs to the pool.
+        members = [member for member in members if member.gate.group.casefold() == group] or members
+        if not members or self._only not in {"", members[0].pool}:
+            return None
+        return members[0].pool, members[0].cluster if len(members) == 1 else ""
+
+
+def _rows(history: History, places: _Places) -> Iterator[JobRow]:
+    for repository, run, jobs in history.runs:
+        for job in jobs:
+            report, place = report_of(job, repository, None), places.of(job)
+            if report is None or report.ended_at is None or place is None:
+                continue
+            yield JobRow(
+                report.ended_at,
+                *place,
+                runner=report.runner,
+                repository=repository,
+                workflow=plain(run.path.partition("@")[0].rpartition("/")[2]),
+                run_id=run.id,
+                attempt=report.attempt,
+                job_id=report.job_id,
+                queued_at=report.created_at,
+                started_at=report.started_at,
+                ended_at=report.ended_at,
+                conclusion=report.conclusion,
+            )
+
+
+def _unread_clusters(found: Discovery) -> Iterator[str]:
+    for context, left_out in found.left_out.items():
+        if left_out.why is Absence.UNREADABLE:
+            yield f"Context {plain(context)} can't be read, so its scale sets are missing."
+
+
+def _coverage(history: History, access: GitHubAccess, until: float) -> Iterator[str]:
+    """Yield which repositories and days were covered, and which were not."""
+    users = sorted({finished.repository for finished in history.runs})
+    searched = count(len(history.repositories), "repository", "repositories")
+    yield (
+        f"This covers the runs from {minute(history.since)} to {minute(until)} UTC in {searched} of {access.url.owner},"
+        f" and took {count(history.requests, 'request')}. "
+        + (f"Jobs were found in {name_list(users, 20)}." if users else "No jobs on your runners were found.")
+    )
+    if history.stopped:
+        yield f"Older runs were not read, because {history.stopped}."
+    if history.unused:
+        skipped = name_list(history.unused, 20)
+        yield f"To save requests, repositories whose newest runs used other runners were skipped: {skipped}."
+    if history.unsearched:
+        yield "Only the most recently pushed repositories were searched, to save requests."
+    if history.unreadable:
+        yield f"The runs of {name_list(sorted(history.unreadable), 20)} can't be read."
+    if history.unread_runs:
+        yield f"The jobs of {count(history.unread_runs, 'run')} can't be read."
