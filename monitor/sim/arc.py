@@ -42,6 +42,7 @@ class Arc:
         controller_down: nothing is reconciled; existing pods keep running.
         powered_off: the whole cluster has no power.
         runners_stuck: why runner pods don't start (``Unschedulable``, ``ImagePullBackOff``); empty if they do.
+        sets_stuck: the same for single scale sets, by name.
         runners_failing: runner pods start, and fail two seconds later.
         runners_deaf: runners come online but get no jobs.
         runners_left_over: the EphemeralRunner of a finished runner stays, as if still running its job (ARC#4148).
@@ -88,6 +89,7 @@ class Arc:
         self.controller_down = False
         self.powered_off = False
         self.runners_stuck = ""
+        self.sets_stuck: dict[str, str] = {}
         self.runners_failing = False
         self.runners_deaf = False
         self.runners_left_over = False

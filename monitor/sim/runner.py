@@ -13,6 +13,7 @@ from monitor.sim.arc_objects import RUNNER
 from monitor.sim.job_pod import PREPARE_SECONDS, PendingJobPod
 from monitor.sim.jobs import Job
 from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS, Json
+from monitor.sim.nodes import NodePool
 from monitor.sim.organization import Runner
 from monitor.sim.timeline import Action, rfc3339
 
@@ -140,7 +141,10 @@ class EphemeralRunner:
         """Start the pod; depending on the cluster's faults it stays pending, or fails soon."""
         if self.phase != "Pending" or not self.has_pod or self.node_lost:
             return
-        stuck = self.arc.runners_stuck or ("Unschedulable" if self.arc.nodes_full else "")
+        if self.arc.nodes is not None and self._scheduled_at is None:
+            self._ask_for_node(self.arc.nodes)
+            return
+        stuck = self._stuck or ("Unschedulable" if self.arc.nodes_full else "")
         # With autoscaled nodes the pod is bound by now, so a lack of capacity no longer affects it.
         self.waits = bool(stuck) and (self.arc.nodes is None or stuck != "Unschedulable")
         if self.waits:
@@ -393,16 +397,29 @@ class EphemeralRunner:
         self._scheduled_at = None
         self.arc.cluster.put("pods", {**self.arc.objects.runner_pod(self._resource), "status": {"phase": "Pending"}})
         if self.arc.nodes is not None:
-            self.arc.nodes.add(self)
+            self._ask_for_node(self.arc.nodes)
             return
-        if self.arc.runners_stuck:
-            self._pending(self.arc.runners_stuck)
+        if self._stuck:
+            self._pending(self._stuck)
         elif self.arc.slow_starts > 0 and self.arc.scales_up:
             self._pending("Unschedulable")
             self._later(_SCALE_UP_SECONDS, self._scale_up)
         else:
             self._schedule()
         self._later(self._start_seconds(), self.start)
+
+    @property
+    def _stuck(self) -> str:
+        """Why a fault of its cluster or of its scale set keeps its pod from starting; empty if none does."""
+        return self.arc.runners_stuck or self.arc.sets_stuck.get(self.scale_set.name, "")
+
+    def _ask_for_node(self, nodes: NodePool) -> None:
+        """Give the pod to the autoscaled nodes, unless none of them fits its scale set."""
+        self.waits = self.arc.sets_stuck.get(self.scale_set.name) == "Unschedulable"
+        if self.waits:
+            self._pending("Unschedulable")
+        else:
+            nodes.add(self)
 
     def _scale_up(self) -> None:
         """Record the Event of Cluster Autoscaler, which looks for unschedulable pods every ten seconds."""

@@ -59,12 +59,19 @@ class ClusterFaults(FaultGroup):
         for arc in self._arcs(cluster):
             arc.cluster.api_faults.unauthorised = False
 
-    def runners_pending(self, *, cluster: str, reason: str = "Unschedulable") -> Lasting:
+    def runners_pending(self, *, cluster: str, reason: str = "Unschedulable", scale_set: str = "") -> Lasting:
+        """Keep new runner pods from starting; with ``scale_set`` only its pods, as if it had its own broken nodes."""
         for arc in self._arcs(cluster):
-            arc.runners_stuck = reason
+            if scale_set:
+                arc.sets_stuck[arc.scale_set(scale_set).name] = reason
+            else:
+                arc.runners_stuck = reason
         yield
         for arc in self._arcs(cluster):
-            arc.runners_stuck = ""
+            if scale_set:
+                arc.sets_stuck.pop(scale_set, None)
+            else:
+                arc.runners_stuck = ""
             arc.start_runners()
 
     def runners_failing(self, *, cluster: str) -> Lasting:

@@ -103,6 +103,19 @@ def test_jobs_take_longer_in_a_slow_cluster():
     assert (job.duration, job.completed_at - job.started_at) == pytest.approx((20, 100))
 
 
+@pytest.mark.parametrize("nodes", [{}, {"eu": NodesPart(spare=2)}], ids=["fixed", "autoscaled"])
+@pytest.mark.parametrize("reason", ["Unschedulable", "ImagePullBackOff"])
+def test_pods_of_one_scale_set_can_stay_pending(nodes, reason):
+    world, clock = started(interval=0, pools=(POOL, "gpu"), nodes=nodes)
+    world.faults.start("runners_pending", cluster="eu", scale_set="gpu", reason=reason)
+    jobs = [world.github.queue_job(world.github.repository("web"), pool, 500.0) for pool in (POOL, "gpu")]
+    run(world, clock, 120)
+    assert [job.status for job in jobs] == ["in_progress", "queued"]
+    world.faults.clear_all()
+    run(world, clock, 60)
+    assert jobs[1].status == "in_progress"
+
+
 @pytest.mark.parametrize(("fault", "pods_left"), [("node_lost", 2), ("runner_pods_deleted", 0)])
 def test_records_of_runners_outlive_their_pods(fault, pods_left):
     world, clock = started(interval=0)
