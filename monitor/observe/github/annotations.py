@@ -5,6 +5,7 @@ from collections.abc import Mapping
 import msgspec
 
 from monitor.model.errors import MonitorError, Transient
+from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.runs_api import repository_path
 
@@ -30,7 +31,9 @@ async def cancelled_on_purpose(
     """
     path = f"{repository_path(repository)}/check-runs/{job_id}/annotations"
     try:
-        reply = await clients[connection].get(path, {"per_page": PER_PAGE}, shape=list[_Annotation])
+        reply = await clients[connection].get(
+            path, {"per_page": PER_PAGE}, shape=list[_Annotation], rights=Rights.CHECKS
+        )
     except Transient:
         raise
     except MonitorError:
