@@ -43,7 +43,10 @@ def hour(seed: int, number: int) -> Scenario:
     random, layout = Random(f"{seed}:{number}"), list(Layout)[number % len(Layout)]  # noqa: S311 - hours must repeat
     fleet = _fleet(random, layout)
     # Unlike the others, this fault hits one pool only.
-    one_pool = {"fault": "listener_missing", "scale_set": random.choice(fleet["pools"])}
+    one_pool = {
+        "fault": random.choice(("listener_missing", "runners_pending")),
+        "scale_set": random.choice(fleet["pools"]),
+    }
     timeline = _timeline(random, one_pool)
     for event in (event for event in timeline if "scale_set" in event):
         event["scale_set"] = scale_set_name(event["scale_set"], event["cluster"], fleet["layout"])
@@ -58,7 +61,10 @@ def one_pool_hour(seed: int, number: int) -> Scenario:
 
 
 def _fleet(random: Random, layout: Layout) -> dict:
-    """Return a fleet whose linux pool needs 4 or 10 runners. In every third, us-east has only 6."""
+    """Return a fleet whose linux pool needs 4 or 10 runners. In every third, us-east has only 6.
+
+    In every fifth, the linux jobs are those of the measured workflows, and the tests among them are repeatable.
+    """
     pools = random.choice((["linux"], ["linux", "gpu"], ["linux", "gpu"]))
     fleet = {
         "layout": WORLDS[layout],
@@ -80,6 +86,10 @@ def _fleet(random: Random, layout: Layout) -> dict:
         fleet["nodes"] = {"eu-west": {"spare": 3}, "us-east": {"spare": 0}}
     if layout is not Layout.VARIABLE:
         fleet["config"]["pools"] = {pool: {"canary_workflow": f"{CANARY}/{CANARY_WORKFLOW}@main"} for pool in pools}
+    if random.random() < 0.2:
+        runs = {"workflows": True, "runs_per_hour": 20, "jobs": 4, "lasts": 300}
+        fleet["traffic"] = fleet.get("traffic", {}) | {"linux": runs}
+        fleet["config"]["automation"] = {"repeatable_workflows": ["acme/*/ci.yml"]}
     return fleet
 
 

@@ -2,7 +2,7 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from monitor.sim.build import variable_name
@@ -27,6 +27,9 @@ DELAYED = 60.0
 
 LINGERS_AFTER = 960.0
 """Seconds without a fault or a delay after which a temporary step must have ended; the manual allows 15 minutes."""
+
+MayRepeat = Callable[[Job], bool]
+"""Whether the operator allows a job that has started to run again."""
 
 JobKey = tuple[str, float, str, int]
 """Identifies a job in both plays: labels, creation time, name, and a number among equal ones."""
@@ -110,12 +113,9 @@ class JobLog:
         *,
         only: str | None = None,
         exemptions: Sequence[Exemption] = (),
-        reruns_lost: bool = False,
+        may_repeat: MayRepeat = lambda _: False,
     ) -> Totals:
-        """Return the totals until now, of all ``pools`` or ``only`` one.
-
-        With ``reruns_lost``, the operator wants interrupted jobs to run again.
-        """
+        """Return the totals until now, of all ``pools`` or ``only`` one."""
         jobs = [attempts for attempts in self._jobs() if only in {None, _pool(attempts[0], pools)}]
         waits, now = [_wait(attempts, pools) for attempts in jobs], self._world.now
         ran = [last for *_, last in jobs if last.started_at is not None and last.completed_at is not None]
@@ -123,7 +123,7 @@ class JobLog:
             minutes=sum(min(wait.until, now) - wait.since for wait in waits) / 60,
             ended=len(ran),
             failed=sum(job.conclusion == "failure" for job in ran),
-            twice=sum(_starts(attempts, reruns_lost) > 1 for attempts in jobs),
+            twice=sum(_starts(attempts, may_repeat) > 1 for attempts in jobs),
             lost=sum(self._lost(last) for *_, last in jobs),
             exempt=sum(exempt_seconds(wait, exemptions, now) for wait in waits) / 60,
         )
@@ -145,8 +145,8 @@ class JobLog:
         return cancelled and not by_itself and self._world.now - job.completed_at > LOST_AFTER
 
 
-def _starts(attempts: list[Job], reruns_lost: bool) -> int:
-    return sum(job.started_at is not None and not (reruns_lost and job.interrupted) for job in attempts)
+def _starts(attempts: list[Job], may_repeat: MayRepeat) -> int:
+    return sum(job.started_at is not None and not may_repeat(job) for job in attempts)
 
 
 def _end_of_wait(attempts: list[Job]) -> float:
@@ -192,12 +192,12 @@ def harm(ours: Totals, alone: Totals) -> list[str]:
 
 
 def harm_by_pool(
-    ours: JobLog, alone: JobLog, pools: Sequence[str], exemptions: Sequence[Exemption], *, reruns_lost: bool
+    ours: JobLog, alone: JobLog, pools: Sequence[str], exemptions: Sequence[Exemption], may_repeat: MayRepeat
 ) -> list[str]:
     """Return the harm to all pools together and to each one, so that one's gain can't pay for another's loss."""
     found = []
     for only in (None, *pools) if len(pools) > 1 else (None,):
-        totals = (log.totals(pools, only=only, exemptions=exemptions, reruns_lost=reruns_lost) for log in (ours, alone))
+        totals = (log.totals(pools, only=only, exemptions=exemptions, may_repeat=may_repeat) for log in (ours, alone))
         found += [f"{only}: {text}" if only else text for text in harm(*totals)]
     return found
 

@@ -1,8 +1,10 @@
 """Play a scenario with and without the daemon, on the same jobs, and judge both of its promises."""
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from fnmatch import fnmatch
+from functools import partial
 from pathlib import Path
 
 from support.e2e.parts import DirectClient, NoForecasts
@@ -18,6 +20,7 @@ from monitor.daemon.components import Seams
 from monitor.demo.scenario import Scenario
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
+from monitor.sim.jobs import Job
 
 AFTERMATH = 1200.0
 """Seconds for which both worlds run beyond the scenario's end, so that a closed gate has time to do harm."""
@@ -79,13 +82,13 @@ async def compare_played(
     NoForecasts.given_to(rig.daemon)
     await run_until(rig, rig.clock.now() + AFTERMATH, look)
     alone, fleet = await _without_daemon(scenario, rig), rig.settings.fleet
-    reruns_lost = bool(rig.settings.rescue.lost_jobs)
+    may_repeat = partial(_may_repeat, scenario.fleet.config.get("automation", {}))
     exempt = exemptions(fleet, scenario.events, START + parse_duration(scenario.settle))
-    harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, reruns_lost=reruns_lost)
+    harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, may_repeat)
     actual = happened(scenario, rig)
     harm += lingering(_temporary_steps(rig.status), actual.waits, _healthy_since(scenario), rig.clock.now())
     untrue = contradictions(rig.witness.said, actual)
-    return Comparison(rig.log.totals(reruns_lost=reruns_lost), alone.totals(), harm, untrue)
+    return Comparison(rig.log.totals(may_repeat=may_repeat), alone.totals(), harm, untrue)
 
 
 def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
@@ -93,6 +96,13 @@ def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
     causes = sum(event.does in {"fault", "ask"} for event in scenario.events)
     hidden = hidden_periods(scenario, START + parse_duration(scenario.settle))
     return ActualEvents(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
+
+
+def _may_repeat(automation: Mapping[str, Sequence[str]], job: Job) -> bool:
+    """Return whether the job's workflow is repeatable, or the job lost its runner and such jobs are to be re-run."""
+    workflow = f"{job.repository.full_name}/{job.trigger.file}"
+    keys = ("repeatable_workflows", "rescue_lost_jobs") if job.interrupted else ("repeatable_workflows",)
+    return any(fnmatch(workflow, pattern) for key in keys for pattern in automation.get(key, ()))
 
 
 def _temporary_steps(status: Status) -> dict[str, float]:
