@@ -203,6 +203,21 @@ def test_broken_pool_does_not_keep_the_gate_closed_for_one_that_needs_it(missing
     assert relief(scene, "gpu") == expected
 
 
+@pytest.mark.parametrize(("waited", "expected"), [(119.0, None), (120.0, Routine.SHED_END)])
+def test_gate_that_was_closed_for_one_pool_does_not_reopen_for_a_moment_of_load_in_another(waited, expected):
+    scene = shared_group((US,), shed=(EU,))
+    scene.flow(f"gpu@{US}", Service.FULL, BEHIND, limit=2, running=2, waiting=1, oldest=waited)
+    shed = replace(FAILOVER, kind=SwitchKind.SHED, pools=("linux", "gpu"), target=())
+    assert relief(with_history(scene, shed), "gpu") == expected
+
+
+@pytest.mark.parametrize(("reopened_ago", "expected"), [(599, [BlockCode.COOL_DOWN]), (600, Routine.SHED)])
+def test_gate_that_was_reopened_for_one_pool_is_not_closed_again_at_once_for_another(reopened_ago, expected):
+    reopened = {"kind": SwitchKind.SHED_END, "pools": ("gpu", "linux"), "source": (), "target": (EU,)}
+    scene = shared_group((EU, US)).flow(HOME, Service.STALLED, SHED)
+    assert relief(with_history(scene, replace(intent(created_at=NOW - reopened_ago), **reopened)), "linux") == expected
+
+
 def test_broken_pool_keeps_the_gate_closed_if_the_standby_replaces_the_other_in_full():
     scene = in_state((pool(), pool("gpu")), (US,), fences=(FENCE,)).flow(HOME, Service.DOWN)
     scene.flow(f"gpu@{US}", Service.FULL, BEHIND, limit=20, running=20, waiting=1, oldest=600.0)
