@@ -24,7 +24,10 @@ def add_real_fields(cluster: KubeCluster) -> None:
 def with_real_fields(plural: str, obj: Json) -> Json:
     """Return an object with the fields that a real one has in addition."""
     managed = {"pods": _MANAGED_POD, "events": _MANAGED[:1]}.get(plural, _MANAGED)
-    full = {**obj, "metadata": {**obj["metadata"], "managedFields": managed}}
+    own = obj["metadata"].get("managedFields", ())
+    full = {**obj, "metadata": {**obj["metadata"], "managedFields": [*managed, *own]}}
+    if plural == "ephemeralrunners":  # each has the whole template of its pod
+        return {**full, "spec": {**obj["spec"], "spec": {**_SPEC, "containers": [_CONTAINER]}}}
     return _pod(full) if plural == "pods" and obj["status"].get("containerStatuses") else full
 
 

@@ -75,7 +75,9 @@ def together(phases: Sequence[Phase]) -> Phase:
     )
 
 
-async def run(*, quick: bool = False, size: int = 0, cycle: float = 0.0, baseline: Path | None = None) -> None:
+async def run(
+    *, quick: bool = False, size: int = 0, cycle: float = 0.0, baseline: Path | None = None, jobs: int = 1
+) -> None:
     """Serve the fleet, watch it, and print a table.
 
     Args:
@@ -83,13 +85,14 @@ async def run(*, quick: bool = False, size: int = 0, cycle: float = 0.0, baselin
         size: number of clusters; 0 for the usual one.
         cycle: ``timing.cycle`` in seconds; 0 for the default.
         baseline: checkout of another version, whose daemon is measured next.
+        jobs: multiplies the usual number of jobs.
     """
     allow_many()
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
     checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
     # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs.
-    results = [await _measure(checkout, clusters, cycle, warm_up, measured) for checkout in checkouts.values()]
+    results = [await _measure(checkout, clusters, jobs, cycle, warm_up, measured) for checkout in checkouts.values()]
     show(
         f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
         f"a poll every {POLL:.0f} s over HTTPS",
@@ -110,12 +113,12 @@ async def run(*, quick: bool = False, size: int = 0, cycle: float = 0.0, baselin
 
 
 async def _measure(
-    checkout: Path, clusters: int, cycle: float, warm_up: float, measured: float
+    checkout: Path, clusters: int, jobs: int, cycle: float, warm_up: float, measured: float
 ) -> dict[float, list[Phase]]:
     """Run the daemon of a checkout over a fleet of its own; return the phases by the share of clusters that hang."""
     phases: dict[float, list[Phase]] = {0.0: [], HANGING: []}
     with tempfile.TemporaryDirectory(prefix="arc-monitor-bench-") as name:
-        async with worker("benchmarks.working_fleet", name, str(clusters)) as served:
+        async with worker("benchmarks.working_fleet", name, str(clusters), str(jobs)) as served:
             page = (await served.answer())["page"]
             if cycle:
                 config = Path(name) / "config.yaml"

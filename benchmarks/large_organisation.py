@@ -46,6 +46,8 @@ HOUR = 3600.0
 GOAL = 2500
 TIMEOUT = 900.0
 
+_TURNS = {"": Daemon.cycle, "follow-up": Daemon.follow_up}
+
 
 @dataclass(frozen=True, slots=True)
 class Size:
@@ -138,7 +140,7 @@ async def _measure(size: Size, seconds: float, folder: Path, clock: VirtualClock
     settings, store, traffic = _settings(size, world, folder), SqliteStore.in_memory(clock), world.github.traffic
     daemon = Daemon(settings, clock, store, _Lease(), seams)
     began, before = time.thread_time(), traffic.counted
-    tasks = [asyncio.create_task(_repeat(daemon, simulator, target)) for target in (*daemon.targets, "")]
+    tasks = [asyncio.create_task(_repeat(daemon, simulator, target)) for target in (*daemon.targets, *_TURNS)]
     try:
         await asyncio.sleep(seconds)
         cpu, counted = time.thread_time() - began - simulator.cpu, traffic.counted - before
@@ -177,13 +179,13 @@ async def _measure(size: Size, seconds: float, folder: Path, clock: VirtualClock
 
 
 async def _repeat(daemon: Daemon, simulator: "_Simulator", target: str) -> None:
-    """Poll a target as the schedule does; run cycles if ``target`` is empty."""
+    """Poll a target as the schedule does; or take one of the ``_TURNS`` in the interval of the cycle."""
     loop, interval = asyncio.get_running_loop(), daemon.targets.get(target, daemon.fleet.timing.cycle)
     await asyncio.sleep(phase(target, interval))
     while True:
         began = loop.time()
         simulator.step()
-        await (daemon.poll(target) if target else daemon.cycle())
+        await (_TURNS[target](daemon) if target in _TURNS else daemon.poll(target))
         # A turn is skipped while the previous one runs.
         await asyncio.sleep(interval - (loop.time() - began) % interval)
 

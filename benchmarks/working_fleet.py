@@ -1,7 +1,9 @@
 """Serve a large fleet over HTTPS in which jobs run and objects change.
 
-``python -m benchmarks.working_fleet FOLDER CLUSTERS`` serves the clusters on one port, each under ``/NAME``, and the
-GitHub of each organization on another. It writes a kubeconfig, tokens and the daemon's configuration into FOLDER,
+``python -m benchmarks.working_fleet FOLDER CLUSTERS JOBS`` serves the clusters on one port, each under ``/NAME``, and
+the GitHub of each organization on another. JOBS multiplies the usual number of jobs.
+
+It writes a kubeconfig, tokens and the daemon's configuration into FOLDER,
 prints a line of JSON, and ends with its standard input. After the line ``hang SHARE``, that share of the clusters
 accepts requests and never responds. Each line is answered with the number of requests so far.
 """
@@ -60,7 +62,7 @@ def pool_names(number: int) -> list[str]:
     return [f"pair-{number // 2:03d}-pool-{pool}" for pool in range(POOLS)]
 
 
-def _world(numbers: range, url: str, clock: Callable[[], float]) -> World:
+def _world(numbers: range, url: str, clock: Callable[[], float], jobs: int) -> World:
     """Return one organization with these clusters; the runner groups of the even ones are open."""
     world = World(clock, url=url, seed=numbers.start)
     canary, repository = world.github.add_repository(CANARY), world.github.add_repository(_REPOSITORY)
@@ -71,7 +73,7 @@ def _world(numbers: range, url: str, clock: Callable[[], float]) -> World:
         for pool in pool_names(number):
             arc.install(pool, f"arc-{name}", min_runners=0, max_runners=200)
             if active:
-                world.add_workload(pool, (_REPOSITORY,), interval=JOB_EVERY, duration=JOB_LASTS)
+                world.add_workload(pool, (_REPOSITORY,), interval=JOB_EVERY / jobs, duration=JOB_LASTS)
     return world
 
 
@@ -192,7 +194,7 @@ async def _keep_running(worlds: Sequence[World]) -> None:
             await asyncio.sleep(1.0 / len(worlds))
 
 
-async def _serve(folder: Path, count: int) -> None:
+async def _serve(folder: Path, count: int, jobs: int) -> None:
     allow_many()
     names = [cluster_name(number) for number in range(count)]
     behind, worlds, ports = JOB_LASTS, [], []
@@ -202,7 +204,8 @@ async def _serve(folder: Path, count: int) -> None:
 
     for first in range(0, count, PER_ORGANIZATION):
         number, login = held_port(), organization(first)
-        world = _world(range(first, min(first + PER_ORGANIZATION, count)), organization_url(number, login), clock)
+        numbers = range(first, min(first + PER_ORGANIZATION, count))
+        world = _world(numbers, organization_url(number, login), clock, jobs)
         (folder / f"{login}.token").write_text(world.github.token, encoding="utf-8")
         worlds.append(world)
         ports.append(Port(github_app(world), lambda: False, number))
@@ -233,8 +236,8 @@ async def _serve(folder: Path, count: int) -> None:
 
 
 def main(arguments: Sequence[str]) -> None:
-    folder, count = arguments
-    asyncio.run(_serve(Path(folder), int(count)))
+    folder, count, jobs = arguments
+    asyncio.run(_serve(Path(folder), int(count), int(jobs)))
 
 
 if __name__ == "__main__":

@@ -154,6 +154,36 @@ def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job
 
 
 @pytest.mark.slow
+def test_job_log_has_a_finished_an_evicted_and_a_very_short_job(here: Installed) -> None:
+    finished, evicted, short = (
+        here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "linux", "seconds": seconds})
+        for seconds in (20, 1800, 1)
+    )
+    until(lambda: explain(here, evicted)["state"] == "running", "the job runs", WAITS)
+    pod = explain(here, evicted)["runner"]
+    eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": RUNNERS}}
+    here.node.plane.request("POST", f"/api/v1/namespaces/{RUNNERS}/pods/{pod}/eviction", eviction)
+
+    def logged() -> list[dict[str, Any]] | None:
+        rows = {row["job"]: row for row in json.loads(here.get("/api/v1/jobs?pool=linux"))["jobs"]}
+        found = [rows.get(queued["jobs"][0]) for queued in (finished, evicted, short)]
+        return found if all(found) else None
+
+    rows = until(logged, "GitHub has completed the three rows", WAITS)
+    assert [(row["outcome"], row["cause"]) for row in rows] == [
+        ("success", None),
+        ("lost", "drained"),
+        ("success", None),
+    ]
+    assert [rows[0]["runner_seconds"], rows[2]["runner_seconds"]] == pytest.approx([20, 1], abs=2)
+    for row in rows:
+        assert (row["repository"], row["cluster"], row["node"]) == ("acme/web", "here", "node-1")
+        assert row["runner_at"] <= row["node_at"] <= row["container_at"] <= row["started_at"] <= row["ended_at"]
+    assert rows[1]["runner"] == pod
+    assert pod in here.arc_monitor("history", "--jobs", "--outcome", "lost", "-o", "json").stdout
+
+
+@pytest.mark.slow
 def test_killed_listener_is_reported_as_stale_session_and_recovers(here: Installed) -> None:
     killed = here.listener("linux")
     assert killed is not None
