@@ -10,6 +10,7 @@ from monitor import __version__
 from monitor.act.plan import proving
 from monitor.act.reconciler import Reconciler
 from monitor.assess import Memory, assess
+from monitor.daemon.standby_watch import StandbyWatch
 from monitor.decide import Situation, decide
 from monitor.decide.decide import phase_of
 from monitor.decide.pace import impacts
@@ -37,6 +38,7 @@ from monitor.records.history import (
 )
 from monitor.records.keeper import Keeper
 from monitor.records.learned import Learned
+from monitor.records.standby_size import with_shortfalls
 from monitor.replay.takeover import Present, Takeovers, with_findings
 from monitor.store.situation import read_situation
 
@@ -109,6 +111,7 @@ class Cycle:
         self._earlier: EarlierStatus | None = None
         self._last_day: LastDay = {}
         self._takeovers = Takeovers()
+        self._standbys = StandbyWatch(store)
         self._keeper = Keeper(store)
         self._learned = Learned(store)
         self.config = ConfigReading(self._started_at)
@@ -188,6 +191,7 @@ class Cycle:
 
     async def flush(self) -> None:
         """Write what the records have not stored yet, before the process stops."""
+        await self._standbys.close()
         if self._leads:
             await self._keeper.flush()
             await self._learned.flush()
@@ -311,6 +315,7 @@ class Cycle:
         present = Present(self._fleet, self._memory, snapshot, assessment, situation)
         takeovers = self._takeovers.renewed(present)
         assessment = with_findings(present, takeovers)
+        shortfalls = self._standbys.shortfalls(present)
         try:
             history = await self._store.history(limit=200)
         except MonitorError:
@@ -349,7 +354,8 @@ class Cycle:
             ends=ends,
             sentences=self._sentences,
             last_day=self._last_day,
-            takeovers=takeovers,
+            takeovers=with_shortfalls(takeovers, shortfalls),
+            shortfalls=shortfalls,
         )  # fmt: skip
 
     async def _read_earlier(self, now: float) -> None:
