@@ -6,6 +6,7 @@ ETags, the data of the probes, and jobs reported by webhooks.
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Self, TypeVar
 
 from monitor.act.commands import Commands
@@ -26,6 +27,7 @@ from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusP
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
+from monitor.observe.github.annotations import cancelled_on_purpose
 from monitor.observe.github.auth import GhToken
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.ended_jobs import EndedJobs
@@ -227,7 +229,7 @@ def _reconciler(
     commands = Commands(fleet, store, starter, executor, clock, stopped, stranded)
     follow_ups = (
         StrandedJobFollowUp(fleet, store, search, rescue, clock),
-        LostJobFollowUp(fleet, store, jobs, rescue, settings.rescue),
+        LostJobFollowUp(fleet, store, jobs, rescue, settings.rescue, partial(cancelled_on_purpose, probes.clients)),
     )
     return Reconciler(
         fleet, store, starter, executor, enforcer, commands, follow_ups, clock, stopped,

@@ -19,6 +19,7 @@ from monitor.model.board import ConfigReading, ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import FurtherLabels
+from monitor.model.losses import LostJobs
 from monitor.model.ports import Clock, Lease, Store
 from monitor.model.rescue import owed_runs
 from monitor.model.runner_versions import RunnerVersions
@@ -109,6 +110,7 @@ class Cycle:
         self._sentences: Mapping[tuple[str, Subject], str] = {}
         self._ends: SwitchTotals | None = None
         self._earlier: EarlierStatus | None = None
+        self._lost_jobs: LostJobs | None = None
         self._last_day: LastDay = {}
         self._takeovers = Takeovers()
         self._standbys = StandbyWatch(store)
@@ -184,6 +186,7 @@ class Cycle:
         await self._note_changes(status)
         status = replace(status, records=await self._keeper.update(status))
         await self._report(status)
+        await self._reconciler.store_losses()
         if self._leads and self.resumed:
             await self._learned.update(status, slow=max(self._store_writes, default=0.0) >= _NOTICEABLE)
         self._waited_since(reporting_since)
@@ -221,6 +224,7 @@ class Cycle:
     def _observe_self(self, now: float) -> ObserverObservation:
         late = max(0.0, now - self._due_at) if self._due_at is not None else 0.0
         self._due_at = now + self._fleet.timing.cycle
+        self._lost_jobs = self._reconciler.lost_jobs or self._lost_jobs  # None just after a reload
         return ObserverObservation(
             started_at=self._started_at,
             led_since=self._led_since,
@@ -232,6 +236,7 @@ class Cycle:
             starts=self._earlier.starts if self._earlier else {},
             ledgers=self._earlier.ledgers if self._earlier else {},
             store_seconds=self._store_pace(),
+            lost_jobs=self._lost_jobs,
         )
 
     def _waited_since(self, began: float) -> None:

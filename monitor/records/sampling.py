@@ -81,23 +81,14 @@ class Sampler:
         return Step(seconds, samples, failed)
 
     def _new_losses(self, status: Status, member: Member) -> Sequence[RunnerLoss]:
-        """Return the runners that a member has lost since the previous cycle, and since this process started."""
+        """Return a member's losses that were confirmed since the previous cycle, and since this process started."""
         losses = status.assessment.flows.get(member.name, UNKNOWN_FLOW).losses
-        before = self._losses.get(member.name, ())
-        if not losses or losses is before:
+        if not losses:
             return ()
-        self._losses[member.name], known = losses, {loss.runner for loss in before}
-        return [loss for loss in losses if loss.runner not in known and loss.at >= status.snapshot.observer.started_at]
-
-    def _with_late_pods(self, status: Status, member: Member, objective: int, seconds: int) -> _Jobs:
-        """Return a member's jobs, with those that have just missed the objective while waiting for their own pod."""
-        jobs = self._jobs(status, member)
-        late = self._late_pods.step(status, member, _on_time(jobs.waits, objective), objective, seconds)
-        if not any(late):
-            return jobs
-        # Estimates count no start while job pods are pending. GitHub's sample leaves out other repositories.
-        missed = tuple(late.uncounted * count for count in waited(objective + 1)) if jobs.estimated else ()
-        return jobs._replace(waits=add_waits(jobs.waits, missed), overturned=late.counted)
+        known = {loss.runner for loss in self._losses.get(member.name, ())}
+        counted = tuple(loss for loss in losses if (loss.counted_at or 0.0) >= status.snapshot.observer.started_at)
+        self._losses[member.name] = counted
+        return [loss for loss in counted if loss.runner not in known]
 
     def _jobs(self, status: Status, member: Member) -> _Jobs:
         """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
