@@ -90,6 +90,16 @@ class Sampler:
         self._losses[member.name] = counted
         return [loss for loss in counted if loss.runner not in known]
 
+    def _with_late_pods(self, status: Status, member: Member, objective: int, seconds: int) -> _Jobs:
+        """Return a member's jobs, with those that have just missed the objective while waiting for their own pod."""
+        jobs = self._jobs(status, member)
+        late = self._late_pods.step(status, member, _on_time(jobs.waits, objective), objective, seconds)
+        if not any(late):
+            return jobs
+        # Estimates count no start while job pods are pending. GitHub's sample leaves out other repositories.
+        missed = tuple(late.uncounted * count for count in waited(objective + 1)) if jobs.estimated else ()
+        return jobs._replace(waits=add_waits(jobs.waits, missed), overturned=late.counted)
+
     def _jobs(self, status: Status, member: Member) -> _Jobs:
         """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
         key = scale_set_key(member.gate.group, member.scale_set)
