@@ -25,8 +25,9 @@ _TODAY = 0, 50
 NODES = {
     "2 pods, quick": NodesPart(runners=2, boot=(30.0, 55.0), pull=(10.0, 45.0)),
     "6 pods, 1 kept": NodesPart(runners=6, spare=1, boot=(80.0, 130.0), pull=(5.0, 20.0)),
+    "10 pods, slow": NodesPart(runners=10, boot=(100.0, 180.0), pull=(20.0, 60.0)),
 }
-"""The replay was written with nodes of 4 pods, and was not changed for these."""
+"""The replay was written with nodes of 4 pods. Only its fit to rows without pods was then improved, on the second."""
 
 _SETTINGS = ((3, 50), (10, 35), (0, 18))
 _OBJECTIVES = ((180, 90), (300, 90), (300, 95), (600, 90), (600, 95), (1200, 80), (1200, 95))

@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from itertools import count, cycle
 from typing import NamedTuple
 
+from msgspec import Struct
+
 Pause = Callable[[], None]
 """Called about every millisecond of a long calculation, so that a caller with other work can wait there, or raise."""
 
@@ -22,7 +24,7 @@ def no_pause() -> None:
     """Do nothing: the ``Pause`` of a caller without other work."""
 
 
-class Arrival(NamedTuple):
+class Arrival(Struct, frozen=True, gc=False):
     """A job as it really was queued, and for how many seconds it ran.
 
     Attributes:
@@ -103,10 +105,11 @@ class Workload:
                 pause()
         self.independent.sort(key=self._place_in_queue)
 
-    def _place_in_queue(self, job: int) -> tuple[float, int]:
+    def _place_in_queue(self, job: int) -> float:
         # A run's jobs are queued in the same second, and the log lists them as they ended. In that order the shortest
-        # would start first, and a small limit would look better than it is. So they are shuffled, by Knuth's hash.
-        return self.arrivals[job].queued_at, job * 2_654_435_761 % 2**32
+        # would start first, and a small limit would look better than it is. So they are shuffled within that second,
+        # by multiples of the golden ratio, which spread evenly.
+        return self.arrivals[job].queued_at + job * 0.618034 % 1 / 2
 
     def _add_run(self, run: int, jobs: list[int]) -> None:
         arrivals, ended = self.arrivals, 0

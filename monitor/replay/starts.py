@@ -4,6 +4,7 @@ Only ordinary starts are learned. A wait for something that the replay doesn't m
 unexplained, so that the replay then fails its check.
 """
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import accumulate, product
@@ -23,7 +24,7 @@ _NEWEST_JOBS = 20_000
 _TRIED_ON = 1500
 """Jobs from which pods are studied, and jobs on which kinds of nodes are tried. More would only take longer."""
 
-_PODS_PER_NODE, _KEPT_NODES = (1, 2, 4, 8, 16), (0, 1, 2, 4)
+_PODS_PER_NODE, _KEPT_NODES = (1, 2, 3, 4, 6, 8, 12, 16), (0, 1, 2, 4)
 
 
 class _Pod(NamedTuple):
@@ -41,8 +42,13 @@ def quantile(values: Iterable[float], share: float, default: float = 0.0) -> flo
 
 def most_at_once(periods: Iterable[tuple[float, float]]) -> int:
     """Return the largest number of periods that overlap. One that begins as another ends doesn't overlap it."""
-    changes = sorted(change for begin, end in periods for change in ((begin, 1), (end, -1)))
-    return max(accumulate(step for _, step in changes), default=0)
+    # Two lists of numbers sort ten times as fast as one of pairs, and no other thread runs during a sort.
+    begins, ends = list[float](), list[float]()
+    for begin, end in periods:
+        begins.append(begin)
+        ends.append(end)
+    ends.sort()
+    return max((begun - bisect_right(ends, begin) for begun, begin in enumerate(sorted(begins), 1)), default=0)
 
 
 def arrivals_of(rows: Iterable[JobRow], usual_wait: float) -> list[Arrival]:
@@ -142,9 +148,15 @@ def _from_waits(rows: Sequence[JobRow], min_runners: int, max_runners: int | Non
     tried = [row for row in rows if row.ended_at is not None][-_TRIED_ON:]
     workload = Workload(arrivals_of(tried, 0.0), pause)
 
+    def in_order(waits: Iterable[float]) -> list[float]:
+        # Which of the jobs that were queued together gets the first runner is chance, and says nothing of the nodes.
+        return [wait for _, wait in sorted(zip((row.queued_at for row in tried), waits, strict=True))]
+
+    measured = in_order(row.wait or 0 for row in tried)
+
     def error(starts: Starts) -> float:
-        replayed = replay_queue(workload, starts, min_runners, max_runners, pause).waits
-        return sum(abs(wait - (row.wait or 0)) for wait, row in zip(replayed, tried, strict=True))
+        replayed = in_order(replay_queue(workload, starts, min_runners, max_runners, pause).waits)
+        return sum(abs(wait - real) for wait, real in zip(replayed, measured, strict=True))
 
     kinds = product(_PODS_PER_NODE, _KEPT_NODES) if new_nodes else [(1, 0)]
     return min((replace(times, pods_per_node=size, kept_nodes=kept) for size, kept in kinds), key=error)
