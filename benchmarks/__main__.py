@@ -36,7 +36,11 @@ def _run(name: str, arguments: argparse.Namespace) -> None:
     elif name == "large_fleet":
         asyncio.run(
             large_fleet.run(
-                quick=arguments.quick, size=arguments.clusters, cycle=arguments.cycle, baseline=arguments.baseline
+                quick=arguments.quick,
+                size=arguments.clusters,
+                cycle=arguments.cycle,
+                baseline=arguments.baseline,
+                jobs=arguments.jobs,
             )
         )
     else:
@@ -50,6 +54,7 @@ def main() -> None:
     parser.add_argument("--clusters", type=int, default=0, metavar="N", help="the size of large_fleet")
     parser.add_argument("--cycle", type=float, default=0.0, metavar="SECONDS", help="timing.cycle in large_fleet")
     parser.add_argument("--baseline", type=Path, metavar="DIR", help="a checkout that large_fleet runs for comparison")
+    parser.add_argument("--jobs", type=int, default=1, metavar="N", help="N times the usual jobs in large_fleet")
     outages.add_options(parser)
     arguments = parser.parse_args()
     names: list[str] = arguments.name
