@@ -8,7 +8,8 @@ from monitor.decide.manual import joint_remedy
 from monitor.metrics.health import FINDING, finding_labels
 from monitor.model.fleet import HOSTED, Fleet
 from monitor.model.member_name import MemberName, cluster_of, member_name
-from monitor.model.records import UnfinishedJob
+from monitor.model.records import JobIncident, UnfinishedJob
+from monitor.model.service import Service
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
@@ -230,7 +231,7 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
         return []  # the no-data alert pages by itself and inhibits all others
     alerts = []
     urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
-    for incident in (one for one in urgent if one.impact.longest_wait >= LATE):
+    for incident in (one for one in urgent if one.impact.longest_wait >= LATE or _only_full(one, status)):
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
         cause = f"Cause: {incident.cause.title}." if incident.cause.title else "The cause is unknown."
         lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact))
@@ -244,6 +245,12 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
         }
         alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at), page_url))
     return alerts
+
+
+def _only_full(incident: JobIncident, status: Status) -> bool:
+    """Return whether a pool is full beside a closed member that looks usable. No finding pages for that."""
+    pools = (pool for pool in incident.open_pools if status.records.of(pool).service is Service.FULL)
+    return any(pool in status.decisions and status.decisions[pool].unused for pool in pools)
 
 
 def runs_again(alert: Alert, status: Status) -> bool:
