@@ -215,7 +215,7 @@ class StrandedJobFollowUp:
         needed = conclusive if now >= conclusive else closed_at(intent, evidence) - self._fleet.timing.freshness
         holders = (evidence.holding(member) for member in members)
         left = replace(
-            after_search(intent, jobs, unread, unknown, now, [one.job.id for one in undecided]),
+            after_search(intent, jobs, unread, unknown, now, {one.job.id for one in undecided}),
             partial=any(progress.read_at.get(name.casefold(), 0.0) < needed for name in repositories),
             kept_up={holder.name: holder.kept_up for holder in holders if holder.kept_up and not holder.serves},
         )

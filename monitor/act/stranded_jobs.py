@@ -147,7 +147,7 @@ def _debt_lines(debt: OwedRun) -> list[str]:
 
 
 def _queued(found: Found) -> str:
-    return count(len(found.undecided), "queued job")
+    return count(len({one.job.id for one in found.undecided}), "queued job")
 
 
 def _undecided(found: Found) -> str:

@@ -83,7 +83,7 @@ class Found:
 
     Attributes:
         runs: the runs with stranded jobs, oldest first.
-        undecided: queued jobs that may be stranded.
+        undecided: queued jobs that may be stranded, once for each member that may have them.
         asked: the sources that were read, and ``unknown`` what can't be known; each as a line of text.
         unread: runs whose jobs could not be read.
         complete: the repositories that were read completely.
@@ -218,11 +218,12 @@ class StrandedJobSearch:
         for name in names:
             certain = (one for one in judged if one.member.name == name and one.stranding.state in _CERTAIN)
             self.usage.stranded[name] = frozenset(one.job.id for one in certain)
-        undecided, ghosts = (
-            {one.job.id: one for one in judged if one.stranding.state is state and one.job.id not in stranded}
-            for state in (StrandingState.UNDECIDED, StrandingState.GHOST)
-        )
-        closed_ghosts = [one for one in ghosts.values() if evidence.closed(one.member)]
+        # Each switch follows the jobs of its own members, so a job is kept once for each member that may have it.
+        undecided = [
+            one for one in judged if one.stranding.state is StrandingState.UNDECIDED and one.job.id not in stranded
+        ]
+        explained = {one.job.id for one in found if one.stranding.state is not StrandingState.GHOST}
+        closed_ghosts = {one.job.id for one in judged if one.job.id not in explained and evidence.closed(one.member)}
         unknown = [
             *seen.unknown,
             *(
@@ -242,7 +243,7 @@ class StrandedJobSearch:
         routing = Routing(self.usage.groups.get(connection, {}), await self._jobs.runs_on(connection, [*runs.values()]))
         return Found(
             runs=tuple(decide_runs(judged, evidence, self._settings, past, routing)),
-            undecided=tuple(undecided.values()),
+            undecided=tuple(undecided),
             asked=tuple(_asked(coverage, repositories)),
             unknown=tuple(unknown),
             unread=seen.unread,
