@@ -5,7 +5,7 @@ must meet. A job that has started may have done half of a deployment, so it is i
 its workflow is listed as repeatable.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
@@ -186,9 +186,16 @@ def decide_runs(
             by_run[one.run.key].setdefault(one.job.id, one)
     runs = [sorted(jobs.values(), key=lambda one: (one.job.created_at, one.job.id)) for jobs in by_run.values()]
     decisions, room = [], settings.runs_per_switch - len(past.runs)
+    taken: Counter[str] = Counter()
     for jobs in sorted(runs, key=lambda jobs: (jobs[0].job.created_at, jobs[0].job.id)):
         new = jobs[0].run.key not in past.runs
-        decision = _StrandedRun(jobs, evidence, settings, past, routing).decision(within_limit=room > 0 or not new)
+        # A job that was cancelled has lost its place, so its re-run does not wait for a runner to be free.
+        queued = (one.member for one in jobs if one.job.status == "queued")
+        no_runner = any(taken[member.pool] >= evidence.free_runners(member) for member in queued)
+        stranded = _StrandedRun(jobs, evidence, settings, past, routing)
+        decision = stranded.decision(within_limit=room > 0 or not new, no_runner=no_runner)
+        if decision.due or past.in_progress(jobs[0].run):
+            taken.update(one.member.pool for one in jobs)
         room -= new and decision.planned
         decisions.append(decision)
     return decisions
@@ -232,13 +239,13 @@ class _StrandedRun:
         if self._repeatable:
             self._singly = self._can_spare_failed() and not rules.active_job(run, self._stranded)
 
-    def decision(self, *, within_limit: bool) -> RunDecision:
+    def decision(self, *, within_limit: bool, no_runner: bool) -> RunDecision:
         run = self._run
         lasting, passing, forbidden = self._lasting_obstacle(), self._passing_obstacle(), self._forbidden()
         planned = within_limit and not lasting and not forbidden and self._automatic()
         if self._past.in_progress(run):
             planned = not lasting and not self._past.failure(run.key)
-        deferred = planned and not self._past.in_progress(run) and self._past_deadline(passing)
+        deferred = planned and not self._past.in_progress(run) and self._past_deadline(passing, no_runner=no_runner)
         automatic = planned and not deferred
         unsafe = lasting or (self._awaited() if deferred and passing else passing)
         if not self._settings.on_command and not automatic:
@@ -260,7 +267,7 @@ class _StrandedRun:
             interrupted=tuple(job.name for job in self._running),
             repeated=tuple(job.name for job in self._stranded if job.started_at is not None),
         )
-        due = planned and not passing and self._may_try(rescue)
+        due = planned and not passing and not no_runner and self._may_try(rescue)
         return RunDecision(jobs, rescue, on_request=not unsafe and not forbidden, planned=planned, due=due)
 
     def _lasting_obstacle(self) -> str:
@@ -313,7 +320,7 @@ class _StrandedRun:
         alone = len(self._stranded) == 1 and self._stranded[0].started_at is None
         return alone and not rules.held_job(self._run) and not rules.repeats_job(self._run, self._stranded)
 
-    def _past_deadline(self, passing: str) -> bool:
+    def _past_deadline(self, passing: str, *, no_runner: bool) -> bool:
         """Return whether a planned re-run has waited so long, or so hopelessly, that an operator should decide."""
         evidence = self._evidence
         closed_at = max(evidence.holding(member).closed_at or 0.0 for member in self._members.values())
@@ -324,7 +331,7 @@ class _StrandedRun:
             return not self._repeatable and (late or bool(self._stuck()))
         # While GitHub is down, an operator can't re-run anything either.
         responds = evidence.assessment.github(self._connection).seen is Health.DEGRADED
-        return late and responds and BlockCode.GITHUB_UNWELL in self._blocks
+        return late and (no_runner or (responds and BlockCode.GITHUB_UNWELL in self._blocks))
 
     def _queued(self) -> list[Job]:
         return [job for job in self._run.jobs if job.status == "queued" and job not in self._stranded]
@@ -436,6 +443,8 @@ class _StrandedRun:
             sentences.append(f"The automatic re-run failed. {failure}")
         if deferred and BlockCode.GITHUB_UNWELL in self._blocks:
             sentences.append("The automatic re-run is on hold while GitHub has problems.")
+        elif deferred and not self._passing_obstacle():
+            sentences.append("arc-monitor will re-run it when the standby has a free runner.")
         elif deferred:
             sentences.append("arc-monitor will re-run it if the run's other jobs end.")
         return " ".join(sentences)

@@ -1,8 +1,9 @@
 """Collect the evidence on which ``assess.stranding`` decides, and apply it to the jobs of some runs."""
 
+import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from monitor.assess.jobs import Candidate, locate
 from monitor.assess.stranding import (
@@ -126,6 +127,17 @@ class StrandingEvidence:
         """Return whether jobs wait for a member because all its runners are busy."""
         return self.assessment.flows.get(member.name, UNKNOWN_FLOW).service is Service.FULL
 
+    def free_runners(self, member: Member) -> float:
+        """Return how many of a closed member's jobs are worth re-running now.
+
+        With a variable, a re-run can only start on the standby, even after the member has recovered. So jobs that the
+        standby has no runner for stay where they are, and show when it has (scenario J2b). Other gates have no limit.
+        """
+        flows = [self.assessment.flows.get(other.name, UNKNOWN_FLOW) for other in self.replacements(member)]
+        if not member.gate.variable or not flows or any(flow.limit is None for flow in flows):
+            return math.inf
+        return sum((flow.limit or 0) - (flow.running or 0) - (flow.waiting or 0) for flow in flows)
+
     def closed(self, member: Member) -> bool:
         """Return whether the member's gate is closed, so that a re-run can't be assigned to it again."""
         closed_at = self._closed_at(member)
@@ -180,12 +192,25 @@ class StrandingEvidence:
                 if other != member and self._has_jobs(other)
             ]
             candidates.append(Candidate(holder, others, known))
+        left_on = [self._left_before_reopening(member) for member in members]
         for run, job in jobs:
             position = QueuePosition(queued_at[job.id], peers)
-            location = locate(job, candidates, self.fleet.thresholds.queue_age, self.now, position, self.delays)
+            # A reopened member may look idle although it still has such a job, so that does not make it a ghost.
+            own = [
+                replace(one, holding=replace(one.holding, kept_up=None)) if job.id in left else one
+                for one, left in zip(candidates, left_on, strict=True)
+            ]
+            location = locate(job, own, self.fleet.thresholds.queue_age, self.now, position, self.delays)
             for member in members:
                 if (found := location.verdicts[member.name]).state is not StrandingState.NO:
                     yield Judged(job, run, member, found)
+
+    def _left_before_reopening(self, member: Member) -> set[int]:
+        """Return the ids of the jobs that were found stranded on a member which has been opened again since."""
+        intents = self._intents(member)
+        opened_at = max((at for one in intents for at in step_times(one, StepAction.OPEN, member.name)), default=0.0)
+        earlier = (intent.stranded for intent in intents if intent.stranded and intent.created_at < opened_at)
+        return {job.id for left in earlier for job in left.jobs if job.member == member.name}
 
     def closed_again_at(self, member: Member) -> float:
         """Return when the member's fence was last re-imposed after another process had opened it; else 0.0."""

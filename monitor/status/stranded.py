@@ -59,8 +59,10 @@ def _why_deferred(jobs: Sequence[UnfinishedJob]) -> str:
     if len(found) < len(jobs):
         return ""
     first = found[0]
-    why = first.obstacle if first.obstacle not in {"", NOT_ALLOWED} else "GitHub has problems"
-    return f"{first.repository}#{first.run_id} has not been re-run yet, because {why}."
+    run = f"{first.repository}#{first.run_id}"
+    if first.obstacle in {"", NOT_ALLOWED}:  # it does not wait for another job
+        return f"{run} has not been re-run yet. {first.why}"
+    return f"{run} has not been re-run yet, because {first.obstacle}."
 
 
 def _with_lost(headline: HeadlineDoc, jobs: Sequence[UnfinishedJob]) -> HeadlineDoc:

@@ -161,7 +161,7 @@ async def test_nothing_is_cancelled_while_github_reports_an_incident(tmp_path):
     run = await site.strand_run(test=TESTS)
     assert site.writes() == []
     await site.rig.run(240)
-    assert "has not been re-run yet, because GitHub has problems" in site.headline.sentence
+    assert "re-run is on hold while GitHub has problems" in site.headline.sentence
     site.faults.clear("status_incident")
     await site.rig.run(900, lambda _: started_away(run))
     assert started_away(run)
