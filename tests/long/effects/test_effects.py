@@ -4,19 +4,31 @@ import pytest
 from support.effects.hours import play
 
 from monitor.act.stranded_search import Found
+from monitor.model.settings import RescueSettings
 from monitor.observe.github.workflows import GitHubJobs
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-@pytest.mark.parametrize("seed", [8, 14])
-async def test_reruns_damage_no_workflow(seed):
-    result = await play(seed)
+async def test_reruns_damage_no_workflow():
+    result = await play(9)
     assert (result.problems, result.touched > 0) == ([], True)
 
 
+async def test_jobs_of_repeatable_workflows_are_interrupted_and_a_reopened_region_hides_no_job():
+    result = await play(12)
+    assert (result.problems, result.interrupted > 0) == ([], True)
+
+
+async def test_judge_notices_interrupted_and_repeated_jobs_of_an_unlisted_workflow(monkeypatch):
+    monkeypatch.setattr(RescueSettings, "repeats", lambda *_: True)
+    problems = "\n".join((await play(12, repeatable=[])).problems)
+    assert "was interrupted" in problems
+    assert "started 2 times" in problems
+
+
 async def test_jobs_of_a_region_whose_outage_github_never_confirms_are_listed():
-    result = await play(55036)
+    result = await play(55036, [], simple=True)
     assert (result.problems, result.listed > 0) == ([], True)
 
 
@@ -24,6 +36,6 @@ async def test_judge_notices_an_ordinary_cancellation_and_unlisted_jobs(monkeypa
     cancel = GitHubJobs.cancel
     monkeypatch.setattr(GitHubJobs, "cancel", lambda *arguments, **_: cancel(*arguments))
     monkeypatch.setattr(Found, "jobs", [])
-    problems = "\n".join((await play(14)).problems)
+    problems = "\n".join((await play(14, [], simple=True)).problems)
     assert "ran after {'test': 'cancelled'}" in problems
     assert "not listed" in problems

@@ -20,6 +20,7 @@ def main() -> int:
         result = asyncio.run(play(seed))
         failed += bool(result.problems)
         counts = f"{result.effects} effects, {result.touched} runs touched, {result.listed} listed"
+        counts += f", {result.interrupted} repeatable jobs interrupted, {result.raced} others started too late to spare"
         sys.stdout.write("\n  ".join([f"seed {seed}: {counts}", *result.problems]) + "\n")
         sys.stdout.flush()
     sys.stdout.write(f"{failed} of {options.hours} hours have a problem\n")

@@ -4,6 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
+from fnmatch import fnmatch
 from itertools import combinations
 
 from monitor.sim.jobs import Job, JobState
@@ -16,9 +17,16 @@ PATIENCE = 600.0
 
 @dataclass
 class Record:
-    """Every run and job of a world from now on; the world itself forgets old ones."""
+    """Every run and job of a world from now on; the world itself forgets old ones.
+
+    Attributes:
+        repeatable: patterns of the workflows that may be interrupted and repeated, as ``OWNER/REPO/FILE``.
+        cancellations: the time and the run id of each request to cancel a run, whatever GitHub made of it.
+    """
 
     world: World
+    repeatable: Collection[str] = ()
+    cancellations: Collection[tuple[float, int]] = ()
     runs: dict[int, WorkflowRun] = field(default_factory=dict)
     jobs: dict[int, Job] = field(default_factory=dict)
 
@@ -43,16 +51,40 @@ class Record:
     def lost_a_runner(self, number) -> bool:
         """Return whether a job of a run failed through no fault of its own, as it would have without a daemon."""
         own = (job for job in self.jobs.values() if job.run_id == self.runs[number].id)
-        return any(job.conclusion == "failure" and job.outcome != "failure" for job in own)
+        return any(job.interrupted or (job.conclusion == "failure" != job.outcome) for job in own)
+
+    def may_repeat(self, job) -> bool:
+        return any(fnmatch(f"{job.repository.full_name}/{job.trigger.file}", pattern) for pattern in self.repeatable)
+
+    @property
+    def cut_off(self) -> list[Job]:
+        """The jobs that were cancelled while they had a runner, and not by their author or their workflow."""
+        ran = (job for job in self.jobs.values() if job.started_at is not None and not job.interrupted)
+        return [job for job in ran if job.conclusion == "cancelled" and job.withdrawn_at != job.completed_at]
+
+    def was_running_when_asked(self, job) -> bool:
+        """Return whether a job was running when the cancellation of its run was requested.
+
+        One that starts while GitHub carries out the request can't be spared, and ``neglect`` wants it listed.
+        """
+        return any(run == job.run_id and job.started_at < at <= job.completed_at for at, run in self.cancellations)
+
+
+def disturbance(actual: Record) -> Iterator[str]:
+    """Yield each job of a workflow that is not repeatable, and that was interrupted or started twice."""
+    protected = [job for job in actual.jobs.values() if job.started_at is not None and not actual.may_repeat(job)]
+    starts = Counter((job.run_id, job.name) for job in protected)
+    yield from (f"job {name} of run {run} started {times} times" for (run, name), times in starts.items() if times > 1)
+    for job in actual.cut_off:
+        if not actual.may_repeat(job) and actual.was_running_when_asked(job):
+            yield f"job {job.name} of run {job.run_id} was interrupted"
 
 
 def damage(actual: Record, reference: Record) -> Iterator[str]:
-    """Yield each effect that happened twice, without its prerequisites or out of order.
+    """Yield each effect that happened without its prerequisites or out of order.
 
-    An outage alone fails jobs and delays runs, so the last two are checked for the runs that were touched.
+    An outage alone fails jobs and delays runs, so this is checked for the runs that were touched.
     """
-    starts = Counter((job.run_id, job.name) for job in actual.jobs.values() if job.started_at is not None)
-    yield from (f"job {name} of run {run} started {times} times" for (run, name), times in starts.items() if times > 1)
     touched = actual.touched
     expected = {(effect.run, effect.job): effect for effect in reference.effects}
     for effect in actual.effects:
@@ -96,6 +128,8 @@ def neglect(actual: Record, broken: Collection[str], listed: Collection[int]) ->
         for job in run.jobs.values():
             stuck = job.state in {JobState.ASSIGNED, JobState.STRANDED} and job.cluster in broken
             cancelled = number in touched and job.conclusion == "cancelled" and job.withdrawn_at is None
+            # GitHub may end a job that lost its runner as cancelled.
+            cancelled &= not job.interrupted or actual.was_running_when_asked(job)
             neglected = stuck or (cancelled and not _replaced(run, actual))
             if neglected and actual.world.now - job.queued_at > PATIENCE and run.id not in listed:
                 yield f"job {job.name} of run {run.id} is {job.conclusion or 'stuck'} and not listed"
