@@ -15,11 +15,14 @@ import structlog
 
 from benchmarks.outages import spot
 from benchmarks.outages.cases import CASES
-from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, VARIANTS, Cell, Result, busy_hours, play
+from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, TRACE_FOLLOWED, VARIANTS, Cell, Result, busy_hours, play
 from benchmarks.tables import show
 
-SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": (0, 1)}
-"""By variant. A cell takes about four seconds of CPU."""
+SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": tuple(range(10))}
+"""By variant; for a trace, the ranks of its busiest hours. A cell takes five to ten seconds of CPU."""
+
+TRACE_CASES = ("down", "pending", "listener")
+"""The faults that take turns in the hours of a trace, unless cases are chosen."""
 
 QUICK_SEEDS = (1,)
 TRACES = "ARC_TRAFFIC"
@@ -30,10 +33,10 @@ Results = Mapping[tuple[str, str], Sequence[Result]]
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("outages", "Lists are separated by commas; the default is everything.")
+    group = parser.add_argument_group("outages", "Lists are separated by commas; the default is nearly everything.")
     for name, known in (("cases", {**CASES, spot.CASE: None}), ("columns", COLUMNS), ("variants", VARIANTS)):
         group.add_argument(f"--{name}", type=_among(known), metavar="LIST", help=", ".join(known))
-    group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three; with --quick, one")
+    group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three, or ten hours of a trace")
     group.add_argument("--trace", metavar="CSV", help=f"by default the first one in the folder ${TRACES}")
     group.add_argument("--processes", type=int, default=0, metavar="N", help="by default one for each core")
     group.add_argument("--explain", action="store_true", help="print what the daemon finds and decides, and when")
@@ -56,28 +59,40 @@ def _seeds(text: str) -> list[int]:
 
 
 def run(options: argparse.Namespace) -> None:
-    """Play the chosen cells, and print two tables for each variant."""
+    """Play the chosen cells, and print the tables for each variant."""
     trace = options.trace or _default_trace()
     variants = options.variants or (
         ["even"] if options.quick else [name for name in VARIANTS if trace or name != "trace"]
     )
     if "trace" in variants:
         _check(trace)
-    cases = [case for case in options.cases or CASES if case in CASES]
     columns = options.columns or list(COLUMNS)
-    if not options.cases or spot.CASE in options.cases:
+    if spot.CASE in (options.cases or ()) or not (options.cases or variants == ["trace"]):
         spot.run(options.seeds or (QUICK_SEEDS if options.quick else SEEDS["even"]))
-    for variant in variants if cases else ():
+    for variant in variants:
         seeds = options.seeds or (QUICK_SEEDS if options.quick else SEEDS[variant])
-        cells = [Cell(variant, *chosen, trace) for chosen in product(cases, columns, seeds)]
+        hours = _hours(variant, options.cases, seeds)
+        if not hours:
+            continue
+        cases = list(dict.fromkeys(case for case, _ in hours))
+        cells = [Cell(variant, case, column, seed, trace) for (case, seed), column in product(hours, columns)]
         results = defaultdict(list)
         for cell, result in zip(cells, _played(cells, options), strict=True):
             results[cell.case, cell.column].append(result)
         title = f"outages: {VARIANTS[variant]}, seeds {', '.join(map(str, seeds))}"
         _show_waiting(title, cases, columns, results)
+        if variant == "trace":
+            _show_runs(title, cases, columns, results)
         _show_actions(title, cases, columns, results)
     if not trace and not options.quick and not options.variants:
         print(f"\nThe real trace was left out: set {TRACES} or --trace.")
+
+
+def _hours(variant: str, cases: Sequence[str] | None, seeds: Sequence[int]) -> list[tuple[str, int]]:
+    """Return the case and the seed of each hour to play."""
+    if variant == "trace" and not cases:
+        return [(TRACE_CASES[seed % len(TRACE_CASES)], seed) for seed in seeds]
+    return [(case, seed) for case in cases or CASES if case in CASES for seed in seeds]
 
 
 def _default_trace() -> str:
@@ -129,6 +144,33 @@ def _show_waiting(title: str, cases: Sequence[str], columns: Sequence[str], resu
         ("case", *(COLUMNS[column] for column in columns)),
         [*(row(CASES[case].title, means[case]) for case in cases), row("total", total)],
         ("mean of the seeds; in brackets, the multiple of the oracle's",),
+    )
+
+
+def _show_runs(title: str, cases: Sequence[str], columns: Sequence[str], results: Results) -> None:
+    hours = {column: [one for case in cases for one in results[case, column]] for column in columns}
+    runs = {column: [run for one in hours[column] for run in one.runs] for column in columns}
+
+    def later(column: str) -> str:
+        plain = runs.get({"all-repeatable": "all", "repeatable": "tuned"}.get(column, ""))
+        if plain is None or len(plain) != len(runs[column]):
+            return "-"
+        return str(sum(own > other + 60 for (own, _), (other, _) in zip(runs[column], plain, strict=True)))
+
+    measures = {
+        "job-minutes waited, in an hour": lambda column: f"{mean(one.waited for one in hours[column]):,.0f}",
+        "minutes until a run has its result": lambda column: f"{mean([s for s, _ in runs[column]] or [0]) / 60:.0f}",
+        "runs without a result": lambda column: f"{sum(not has for _, has in runs[column])} of {len(runs[column])}",
+        "runs over a minute later than if not repeatable": later,
+        "runner minutes thrown away, in an hour": lambda column: (
+            f"{mean(one.thrown_away for one in hours[column]):.0f}"
+        ),
+    }
+    show(
+        f"{title}: all cases together",
+        ("", *(COLUMNS[column] for column in columns)),
+        [[name, *map(measure, columns)] for name, measure in measures.items()],
+        (f"means; a run without a result counts until {TRACE_FOLLOWED / 3600:.0f} hours after the fault",),
     )
 
 

@@ -58,7 +58,7 @@ class Case:
     healthy: bool = False
     standby_runners: int = MAX_RUNNERS
     standby_nodes: NodesPart = NODES
-    runs_per_hour: float = 60.0
+    runs_per_hour: float = 15.0
     second: SecondFault | None = None
 
 
@@ -93,7 +93,7 @@ CASES = {
         standby_nodes=NodesPart(boot=(240.0, 300.0), events=False),
     ),
     "ghost": Case(
-        "ghost job in a quiet hour", Remedy.NOTHING, {"ghost_jobs": {"label": POOL}}, healthy=True, runs_per_hour=4.0
+        "ghost job in a quiet hour", Remedy.NOTHING, {"ghost_jobs": {"label": POOL}}, healthy=True, runs_per_hour=2.0
     ),
     "github": Case(
         "GitHub down for 10 minutes",

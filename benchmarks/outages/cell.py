@@ -4,7 +4,7 @@ import asyncio
 import tempfile
 from bisect import bisect_left
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import accumulate
 from pathlib import Path
@@ -14,6 +14,7 @@ from support.e2e.play import ScenarioRig
 
 from benchmarks.outages.cases import AWAY, CASES, HOME, MAX_RUNNERS, NODES, POOL
 from benchmarks.outages.oracle import Gates, Oracle
+from benchmarks.outages.results import RunResults
 from monitor.demo.scenario.pages import Pager
 from monitor.demo.scenario.schema import FleetPart
 from monitor.model.status import Status
@@ -22,6 +23,9 @@ from monitor.sim.waits import Waits
 
 WARM_UP, DAEMON_AGE, HOUR = 900.0, 600.0, 3600.0
 """Seconds for which the world and the daemon have run before the fault, and for which waiting is measured after it."""
+
+TRACE_WARM_UP, TRACE_FOLLOWED = 2 * HOUR, 3 * HOUR
+"""Real runs take an hour, so a trace begins earlier. Its runs are followed for this long after the fault."""
 
 CANCEL_DELAY = 5.0
 """Seconds that GitHub takes to cancel a run."""
@@ -33,17 +37,23 @@ POLICIES = {
     "default": {},
     "tuned": {"overflow": "on-load", "rescue": "auto"},
 }
+POLICIES |= {"all-repeatable": POLICIES["all"], "repeatable": POLICIES["tuned"]}
 """Pool keys of the columns with a daemon, all in mode ``auto``."""
 
-BOTH_OPEN = frozenset({NATIVE, "all-default", "all"})
+REPEATABLE = frozenset({"all-repeatable", "repeatable"})
+"""The columns in which the test workflow is listed in ``automation.repeatable_workflows``."""
+
+BOTH_OPEN = frozenset({NATIVE, "all-default", "all", "all-repeatable"})
 
 COLUMNS = {
     NATIVE: "GitHub's HA",
     "all-default": "serve: all",
     "all": "all + rescue",
+    "all-repeatable": "all + repeatable",
     NOBODY: "no action",
     "default": "standby",
     "tuned": "on-load + rescue",
+    "repeatable": "on-load + repeatable",
     ORACLE: "oracle",
 }
 VARIANTS = {"even": "even assignment", "biased": "biased assignment", "trace": "real trace, even assignment"}
@@ -70,6 +80,8 @@ class Result:
         first_job: seconds until the first job was queued, before which some faults can't show.
         open_share: share of the hour in which it was open.
         fenced: a healthy region was fenced.
+        runs: as ``RunResults.seconds``; only for a trace.
+        thrown_away: runner minutes; only for a trace.
     """
 
     waited: float
@@ -78,6 +90,8 @@ class Result:
     open_share: float
     fenced: bool
     pages: int
+    runs: tuple[tuple[float, bool], ...] = ()
+    thrown_away: float = 0.0
 
 
 class FastRig(ScenarioRig):
@@ -104,12 +118,14 @@ def busy_hours(trace: str) -> tuple[float, ...]:
 
 def _fleet(cell: Cell) -> FleetPart:
     case = CASES[cell.case]
-    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True, mix="dangerous")
+    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True)
     if cell.variant == "trace":
         hours = busy_hours(cell.trace) or (WARM_UP,)
-        traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=hours[cell.seed % len(hours)] - WARM_UP)
+        begin = hours[cell.seed % len(hours)] - TRACE_WARM_UP
+        traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=max(begin, 0.0), after=max(-begin, 0.0))
     return FleetPart(
         policy=POLICIES.get(cell.column, {}),
+        config={"automation": {"repeatable_workflows": ["acme/*/ci.yml"]}} if cell.column in REPEATABLE else {},
         traffic={POOL: traffic},
         nodes={HOME: NODES, AWAY: case.standby_nodes},
         limits={HOME: MAX_RUNNERS, AWAY: case.standby_runners},
@@ -124,7 +140,8 @@ class _Play:
         self._rig = FastRig(folder, fleet=_fleet(cell), seed=cell.seed)
         self._world = self._rig.world
         self._gates, self._waits, self._pager = Gates(self._world), Waits(self._world.github), Pager()
-        self._began = self._world.now + WARM_UP
+        self._results = RunResults(self._world.github)
+        self._began = self._world.now + (TRACE_WARM_UP if cell.variant == "trace" else WARM_UP)
         self._open_at: list[float] = []
         self._fenced: set[str] = set()
         self._told: dict[str, str] = {}
@@ -135,7 +152,7 @@ class _Play:
         if cell.variant == "biased":
             world.faults.start("assignment_race", cluster=HOME)
         self._gates.set(AWAY, opened=cell.column in BOTH_OPEN)
-        self._rig.clock.advance(WARM_UP - DAEMON_AGE)
+        self._rig.clock.advance(self._began - world.now - DAEMON_AGE)
         self._rig.crash()
         await self._pass(DAEMON_AGE)
         for name, arguments in case.faults.items():
@@ -150,7 +167,7 @@ class _Play:
                 world.timeline.after(second.at, oracle.reverse)
         self._sample()
         await self._pass(HOUR)
-        return Result(
+        result = Result(
             waited=self._waits.total(self._began) / 60,
             opened_after=self._open_at[0] if self._open_at else None,
             first_job=next((wait.since - self._began for wait in self._waits.all() if wait.since >= self._began), 0.0),
@@ -158,6 +175,18 @@ class _Play:
             fenced=(AWAY in self._fenced and case.second is None) or (case.healthy and HOME in self._fenced),
             pages=len(self._pager.sent),
         )
+        if cell.variant != "trace":
+            return result
+        await self._follow_runs()
+        runs = self._results.seconds(self._began, self._began + HOUR)
+        return replace(result, runs=runs, thrown_away=self._results.thrown_away() / 60)
+
+    async def _follow_runs(self) -> None:
+        """Let the runs of the hour end. To save time, the daemon only runs while it has a re-run to make."""
+        end = self._began + TRACE_FOLLOWED
+        while self._cell.column in POLICIES and self._world.now < end and _plans_reruns(self._rig.status):
+            await self._rig.run(60.0)
+        self._rig.clock.advance(max(end - self._world.now, 0.0))
 
     async def _pass(self, seconds: float) -> None:
         if self._cell.column in POLICIES:
@@ -207,6 +236,11 @@ class _Play:
         self._tell(
             f"{self._world.now - self._began:5.0f} s {waited:5.0f} min  {jobs:40} {subject}: {state} {detail}".rstrip()
         )
+
+
+def _plans_reruns(status: Status) -> bool:
+    stranded = (job for switch in status.switches if switch.stranded for job in switch.stranded.standing)
+    return any(not owed.run.given_up for owed in status.owed) or any(job.automatic or job.deferred for job in stranded)
 
 
 def play(cell: Cell, tell: Callable[[str], None] | None = None) -> Result:
