@@ -26,7 +26,8 @@ class WorkflowRequests:
 
     Attributes:
         groups: the files, as ``OWNER/REPO/FILE``, by the case-folded name of the runner group; ``labels`` likewise.
-        read: full names of the repositories whose workflows were read; ``unread`` has the others.
+        read: full names of the repositories whose workflows were listed.
+        unread: those for which the optional permission is missing; ``failed`` those with any other error.
         unread_files: those that were listed, but are unreadable, invalid or past a limit.
         repeatable: pull request workflows with ``cancel-in-progress``, no environment and no permission to publish.
     """
@@ -35,6 +36,7 @@ class WorkflowRequests:
     labels: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     read: tuple[str, ...] = ()
     unread: tuple[str, ...] = ()
+    failed: tuple[str, ...] = ()
     unread_files: tuple[str, ...] = ()
     unresolved: tuple[UnresolvedJob, ...] = ()
     repeatable: tuple[str, ...] = ()
@@ -54,6 +56,8 @@ class WorkflowRequests:
             sentences.append(f"Can't resolve the runs-on of {count(len(files), 'job')} in {where}.")
         if unread := self.unread_files:
             sentences.append(f"Can't read {count(len(unread), 'workflow file')}: {name_list(unread)}.")
+        if self.failed:
+            sentences.append(f"Can't list the workflows of {name_list(self.failed)}.")
         return " ".join(sentences)
 
     def repeatable_for(self, groups: Iterable[str], labels: Iterable[str]) -> list[str]:

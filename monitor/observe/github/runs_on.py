@@ -97,6 +97,8 @@ def _up_to_expression(title: str) -> str:
 
 def _may_name(titles: Sequence[str], name: str) -> bool:
     """Return whether a job with these titles, its callers' and its own, may be shown as ``name``."""
+    if not name.startswith(titles[0].partition(START)[0]):  # rules out most of a large file at little cost
+        return False
     if len(titles) == 1:
         return _fits(titles[0], name)
     # A title may contain the separator too, so each one in the name is tried.

@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 import msgspec
 
-from monitor.model.errors import MonitorError, NotFound, Permanent
+from monitor.model.errors import MonitorError, NotFound, Permanent, Unauthorised
 from monitor.model.workflow_requests import UnresolvedJob, WorkflowRequests
 from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import GitHubClient
@@ -142,7 +142,9 @@ def requested(text: str, file: File = UNNAMED, called: Mapping[File, str] | None
 async def read_requests(client: GitHubClient, repositories: Sequence[str]) -> WorkflowRequests:
     """Return what the workflows on the default branches of these repositories ask for. Never raises."""
     listed = dict(zip(repositories, await gather_all(_list(client, name) for name in repositories), strict=True))
-    files = [file for own in listed.values() for file in own or ()]
+    files = [file for own in listed.values() if isinstance(own, list) for file in own]
+    errors = {name: error for name, error in listed.items() if isinstance(error, MonitorError)}
+    refused = [name for name, error in errors.items() if type(error) is Unauthorised]
     reader = Files(client, MOST_FILES)
     texts = dict(zip(files, await gather_all(map(reader.text, files)), strict=True))
     workflows = {file: text for file, text in texts.items() if text is not None}
@@ -162,8 +164,9 @@ async def read_requests(client: GitHubClient, repositories: Sequence[str]) -> Wo
     return WorkflowRequests(
         groups=dict(groups),
         labels=dict(labels),
-        read=tuple(name for name, own in listed.items() if own is not None),
-        unread=tuple(name for name, own in listed.items() if own is None),
+        read=tuple(name for name in listed if name not in errors),
+        unread=tuple(refused),
+        failed=tuple(name for name in errors if name not in refused),
         unread_files=tuple(clean(str(file)) for file in files if file not in trees),
         unresolved=tuple(job for request in found.values() for job in request.unresolved),
         repeatable=tuple(clean(str(file)) for file, request in found.items() if request.repeatable),
@@ -186,15 +189,15 @@ async def _follow(reader: Files, file: File, text: str) -> _Tree | None:
     return _Tree(texts, requested(text, file, texts), list(triggers(text)) == ["workflow_call"])
 
 
-async def _list(client: GitHubClient, repository: str) -> list[File] | None:
-    """Return a repository's workflow files; None if they can't be listed."""
+async def _list(client: GitHubClient, repository: str) -> list[File] | MonitorError:
+    """Return a repository's workflow files, or why they can't be listed."""
     try:
         reply = await client.get(f"/repos/{repository}/contents/{FOLDER}", shape=list[_Entry], rights=Rights.FILES)
-    except NotFound:
+    except NotFound as error:
         # A missing permission is a 403. A 404 is a missing folder, unless the whole repository is hidden.
-        return [] if await _is_visible(client, repository) else None
-    except MonitorError:
-        return None
+        return [] if await _is_visible(client, repository) else error
+    except MonitorError as error:
+        return error
     names = (entry.name for entry in reply.data if entry.type == "file")
     return [File(repository, name) for name in names if name.endswith((".yml", ".yaml"))]
 

@@ -178,7 +178,7 @@ async def connection_facts(
         facts = await _with_details(facts, seen, client, parked, repository_keys(settings, name), limit)
         names = full_names(access) or await _pool_users(settings, name, clock, seams, groups, await labels())
         workflows = await in_time(read_requests(client, names), limit)
-        facts = replace(facts, workflows=workflows or WorkflowRequests(unread=names))
+        facts = replace(facts, workflows=workflows or WorkflowRequests(failed=names))
         facts = await in_time(_with_lists(facts, client, groups, mine, clock), limit) or facts
         activity = await in_time(
             read_activity(client, access.url, seen, groups, full_names(access), timing.poll), limit

@@ -13,6 +13,7 @@ from support.github.app_key import app_bench, key_in, pem
 from support.github.scripted import GROUPS, Answer, ScriptedClient, group, groups
 
 from monitor.observe.github import responses
+from monitor.observe.github.budget import Meter
 from monitor.observe.github.responses import ETags, Kept
 from monitor.sim.middleware import entity_tag
 
@@ -119,6 +120,13 @@ async def test_an_unchanged_answer_stays_free_when_the_token_changes(tmp_path: P
     assert await rotated(scene) == ["eu", "eu"]
     assert [seen.token for seen in scene.github.asked(f"GET {GROUPS}")] == ["ghs_secret1", "ghs_secret2"]
     assert scene.client.counters.not_modified == 1
+
+
+async def test_response_that_is_read_once_is_not_cached(tmp_path):
+    scene = app_bench(key_in(tmp_path, pem()))
+    scene.github.on(f"GET {GROUPS}", as_github(groups(group(2, "eu"))))
+    await scene.client.get(GROUPS, meter=Meter(cached=False))
+    assert not (await scene.client.get(GROUPS)).from_cache
 
 
 async def test_changed_response_is_never_served_from_the_cache(tmp_path: Path) -> None:
