@@ -84,7 +84,7 @@ def _with_shortfall(takeover: Takeover, short: Shortfall) -> Takeover:
     if set(takeover.target).isdisjoint(short.clusters):
         return takeover
     return replace(
-        takeover, what=f"{takeover.what}. After that, {short.effect}", remedy=takeover.remedy or short.remedy
+        takeover, what=f"{takeover.what}. After a failover, {short.effect}", remedy=takeover.remedy or short.remedy
     )
 
 
