@@ -9,6 +9,7 @@ import structlog
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Store
 from monitor.model.records import (
+    DELAYED_AFTER,
     NO_SAMPLE,
     NO_TREND,
     SLOT,
@@ -37,7 +38,7 @@ SAVE_EVERY = 60.0
 """Seconds between two writes of an incident whose numbers change, and between two attempts after an error."""
 
 SAVE_SLOT_EVERY = 15.0
-"""Seconds between two writes of the unfinished slot, by which a report lags and which a crash loses."""
+"""Seconds between two writes of the unfinished slot while it gets new jobs. A report lags by that much."""
 
 FOLLOW_EVERY = 30.0
 """Seconds between two readings of the leader's incidents by a follower."""
@@ -63,6 +64,7 @@ class Keeper:
         self._switches: tuple[Intent, ...] = ()
         self._slot: dict[str, Sample] = {}
         self._slot_saved_at = -math.inf
+        self._slot_saved_jobs = 0
         self._continues = False  # whether the stored samples end where those of this process begin
         self._other_leader = False
         self._totals: Mapping[str, Sample] = {}
@@ -100,9 +102,10 @@ class Keeper:
 
     async def flush(self) -> None:
         """Write the unfinished slot and the incidents; for the leader before it stops."""
-        self._close_slot(leader=True)
         self._saved_at = self._slot_saved_at = -math.inf
-        await self._write(self._at, open_slot=True)
+        await self._write(self._at, open_slot=True)  # shows the next process which pools had a backlog
+        self._close_slot(leader=True)
+        await self._write(self._at, open_slot=False)
 
     def _note_leader(self, status: Status) -> None:
         """Begin a new slot after another leader, which has stored the time until now itself."""
@@ -150,8 +153,8 @@ class Keeper:
             self._since = last.until  # else the archive would take the whole slot for a repeated one
         gap = max(0, round(since - last.until))
         for name in self._jobs:
-            # Jobs that were already late may have started in the gap, however short it was.
-            late = gap and last.samples.get(name, NO_SAMPLE).waiting
+            # During a backlog, many late jobs can start in a gap however short.
+            late = gap and last.samples.get(name, NO_SAMPLE).oldest > DELAYED_AFTER
             unseen = Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap)
             self._slot[name] = self._slot.get(name, NO_SAMPLE) + unseen
 
@@ -213,9 +216,11 @@ class Keeper:
             slot = self._unsaved[0]
             await self._archive.add(slot.since, slot.until, slot.samples, slot.marks)
             self._unsaved.popleft()
-        if open_slot and not 0 <= now - self._slot_saved_at < SAVE_SLOT_EVERY:
+        jobs = sum(sample.jobs + sample.overturned for sample in self._slot.values())
+        every = SAVE_EVERY if jobs == self._slot_saved_jobs else SAVE_SLOT_EVERY
+        if open_slot and not 0 <= now - self._slot_saved_at < every:
             await self._archive.save_open_slot(self._open_slot(self._since))
-            self._slot_saved_at = now
+            self._slot_saved_at, self._slot_saved_jobs = now, jobs
 
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:

@@ -113,7 +113,8 @@ class Sampler:
         ended = None if flow.jobs.read is None else _since(before.jobs, flow.jobs)
         if seen is not None and key in seen.scale_set_waits and (earlier is None or earlier.at != seen.at):
             self._listed_at[member.name] = status.at
-            return _Jobs(seen.scale_set_waits[key], estimated=False, ended=ended)
+            # The first reading has jobs that started before it, which the previous process has counted.
+            return _Jobs(seen.scale_set_waits[key] if earlier else (), estimated=False, ended=ended)
         if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR:
             return _Jobs((), estimated=False, ended=ended)
         waits = _estimated(status, member, before, flow, ended, self._wait(status, member))

@@ -11,6 +11,7 @@ from monitor.model.github import QueuedJobs
 from monitor.model.records import NO_SAMPLE
 from monitor.records.archive import DAYS, Archive
 from monitor.records.keeper import Keeper
+from monitor.status.build import document
 from monitor.store.sqlite import SqliteStore
 
 pytestmark = pytest.mark.anyio
@@ -22,18 +23,21 @@ async def stored(store, now, pool):
     return sum(found, NO_SAMPLE)
 
 
-async def test_late_jobs_are_in_the_report_at_once_and_still_after_a_crash(tmp_path):
+async def test_late_jobs_are_in_the_report_at_once_and_after_a_crash_which_marks_it(tmp_path):
     changes = {"defaults": {"mode": "observe", "objective_within": "1m"}}
     rig = Rig(tmp_path, regions={"eu": (HOME,)}, changes=changes, interval=1e6, options={"max_runners": 1})
     await rig.run(45)
     for _ in range(3):
         rig.world.github.queue_job(rig.world.github.repository("web"), "linux", 70.0)
-    await rig.run(240)  # all within the first slot
-    for seconds in (0, 60):
-        await rig.run(seconds)
-        total = await stored(rig.store, rig.clock.now(), "linux")
-        assert (total.jobs, total.on_time, total.approximate) == (3, 1, False)
-        rig.crash()
+    await rig.run(200)  # all within the first slot
+    total = await stored(rig.store, rig.clock.now(), "linux")
+    assert (total.jobs, total.on_time, total.approximate) == (3, 1, False)
+    rig.crash()
+    status = await rig.run(60)
+    total = await stored(rig.store, rig.clock.now(), "linux")
+    assert (total.jobs, total.on_time, total.approximate) == (3, 1, True)
+    objective = document(status).overview.pools[0].objective
+    assert (objective.jobs, objective.achieved, objective.estimated) == (3, 33.33, True)
 
 
 @pytest.mark.parametrize(("pause", "followed"), [(30, False), (600, False), (60, True), (-2, True)])
