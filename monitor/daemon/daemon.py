@@ -42,7 +42,7 @@ difference, because during a rollout there are both configurations."""
 _LOGGED = 10
 
 JOB_LOG_AWAITED = 2.0
-"""Seconds for which a step of the job log is awaited, after a follow-up and before stopping. A slow one goes on."""
+"""Seconds for which a step of the job log is awaited. A slow one goes on, unless the process is stopping."""
 
 HANGS_AFTER = 5
 """Number of lease durations after which a running cycle is considered hung."""
@@ -224,16 +224,24 @@ class Daemon:
             self._cycle_started_at = None
 
     async def follow_up(self) -> None:
-        """Look for jobs that finished switches left behind, and keep the job log, without delaying a cycle."""
+        """Do both kinds of work beside the cycle in turn, for a caller without a ``Schedule``."""
+        await self.look_after_jobs()
+        await self.keep_job_log()
+
+    async def look_after_jobs(self) -> None:
+        """Look for jobs that finished switches left behind or that lost their runner, without delaying a cycle."""
         await self._components.reconciler.follow_up()
+
+    async def keep_job_log(self) -> None:
+        """Run a step of the job log, unless the last one is still running."""
         if self._status is None or self._stopping or self._job_log_step is not None:
             return
-        step = self._job_log_step = asyncio.create_task(self._keep_job_log(self._status))
+        step = self._job_log_step = asyncio.create_task(self._step_job_log(self._status))
         await asyncio.wait([step], timeout=JOB_LOG_AWAITED)
         if step.done() and not step.cancelled():
             step.result()
 
-    async def _keep_job_log(self, status: Status) -> None:
+    async def _step_job_log(self, status: Status) -> None:
         try:
             with scope("keep job log", "poll", "job-log"):
                 await self._job_log.step(status, self._components.probes.jobs)

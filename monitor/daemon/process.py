@@ -87,6 +87,7 @@ log = structlog.get_logger(__name__)
 CYCLE = "cycle"
 LEASE = "lease"
 FOLLOW_UP = "aftermath"
+JOB_LOG = "job-log"
 CONFIG = "config"
 MEMORY = "memory"
 
@@ -209,7 +210,8 @@ class PollSchedule:
             turn = functools.partial(without_collection, daemon.take_turn)
             self._schedule.every(timing.cycle, CYCLE, turn, spread=False)
             self._schedule.every(timing.lease * RETRY_SHARE, LEASE, daemon.renew)
-            self._schedule.every(timing.cycle, FOLLOW_UP, daemon.follow_up)
+            self._schedule.every(timing.cycle, FOLLOW_UP, daemon.look_after_jobs)
+            self._schedule.every(timing.cycle, JOB_LOG, daemon.keep_job_log)
             self._paced = paced
         if daemon.settings.log != self._log:
             configure(daemon.settings.log)
@@ -224,7 +226,7 @@ class PollSchedule:
         self._schedule.close()
 
     def _skipped(self, name: str) -> None:
-        if name not in {CYCLE, LEASE, FOLLOW_UP, CONFIG, MEMORY}:
+        if name not in {CYCLE, LEASE, FOLLOW_UP, JOB_LOG, CONFIG, MEMORY}:
             self._daemon.board.skipped(name)
 
 

@@ -236,6 +236,8 @@ class JobKeeper:
                 self._refused_until[run[0]] = now + HOUR / 4
             except MonitorError as error:
                 log.debug("failed to read a run for the job log", repository=run[0], reason=str(error))
+                # It counts as an attempt, or a run that can never be read would keep all older ones waiting.
+                self._pending.was_read(runners, now)
                 return
             self._pending.was_read(runners, now)
 

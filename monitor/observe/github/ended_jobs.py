@@ -1,10 +1,11 @@
 """Read the jobs of runs that have ended, for the job log: at the lowest priority, and within a tenth of the limit."""
 
+import re
 from typing import Final
 
 import msgspec
 
-from monitor.model.errors import Transient
+from monitor.model.errors import Permanent
 from monitor.model.github import Run
 from monitor.model.job_log import NAME_LENGTH, JobReport
 from monitor.model.ports import Clock
@@ -16,8 +17,11 @@ from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.system.clock import by_our_clock
 from monitor.system.log import clean
 
-EARNED, SAVED = 0.09, 0.01
-"""Fractions of the hourly limit that are earned in an hour, and that can be saved. No hour uses more than both."""
+EARNED, SAVED = 0.09, 0.008
+"""Fractions of the hourly limit that are earned in an hour, and that can be saved.
+
+No hour uses more than both, plus the further pages of one large run.
+"""
 
 LEFT_TO_OTHERS: Final = 0.25
 """Fraction of the hourly limit, beyond the reserve for switches, that must be left for the log to read at all."""
@@ -26,6 +30,8 @@ USUAL_LIMIT: Final = 5000
 """The hourly limit that is assumed for a GHES without one."""
 
 MOST_PAGES: Final = 10
+
+_REPOSITORY = re.compile(r"[\w-]+/(?!\.+$)[\w.-]+", re.ASCII)
 
 
 class _Page(msgspec.Struct, frozen=True):
@@ -78,14 +84,14 @@ class EndedJobs:
         """Return the jobs of all attempts of a run that got a runner.
 
         Raises:
-            Transient: the run has more pages than the log's share of the rate limit allows now.
+            Permanent: the cluster has named something that is no repository.
             MonitorError: as ``GitHubClient.get``.
         """
         repository, run_id = run
+        if not _REPOSITORY.fullmatch(repository):
+            raise Permanent(f"{repository!r} is not a repository name in OWNER/REPO format")
         jobs: list[WorkflowJobShape] = []
         for page in range(1, MOST_PAGES + 1):
-            if not self.may_read():
-                raise Transient("the job log has used up its share of the rate limit")
             self._requests -= 1  # before the request, as GitHub counts errors too
             params: dict[str, str | int] = {"filter": "all", "per_page": PER_PAGE, "page": page}
             reply = await self._client.get(

@@ -2,7 +2,6 @@
 
 import asyncio
 import math
-from collections import Counter
 
 import pytest
 from support.e2e.play import ScenarioRig
@@ -17,6 +16,7 @@ from monitor.model.job_log import JOB_POD_NEVER_STARTED, GapReason, JobFilter, J
 from monitor.records.job_log import JobLog
 from monitor.sim.traffic import TrafficPart
 from monitor.sim.workflows import Workflow, WorkflowJob
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 ALL = JobFilter(0, math.inf)
@@ -162,7 +162,10 @@ async def test_job_whose_pod_never_starts_has_failed_and_missed_the_objective(tm
     github = rig.world.github
     github.runs.start(github.repository("web"), Workflow(jobs={"test": WorkflowJob()}), "linux")
     rig.world.faults.start("job_pods_pending", cluster=HOME)
-    records = (await rig.run(800)).records
+    said = set()
+    records = (await rig.run(800, watch=lambda status: said.add(headline(status).title))).records
+    assert f"Not tested yet: {HOME}" in said
+    assert not any("Recovering" in title for title in said)
     (row,) = await judged_rows(rig)
     assert (row.cause, row.conclusion) == (JOB_POD_NEVER_STARTED, "failure")
     total = records.totals["linux"] + records.slot["linux"]
@@ -210,7 +213,24 @@ async def test_log_that_fails_or_hangs_does_not_delay_a_failover(tmp_path, monke
         await rig.daemon.stop()
         return rig.clock.now()
 
-    assert len(Counter([await failed_over_at(trouble) for trouble in ("none", "fails", "hangs")])) == 1
+    assert len({await failed_over_at(trouble) for trouble in ("none", "fails", "hangs")}) == 1
+
+
+@pytest.mark.full
+async def test_run_that_can_never_be_read_keeps_no_older_one_waiting(tmp_path):
+    rig = one_cluster(tmp_path)
+    await rig.run(45)
+    start(rig, older=WorkflowJob())
+    broken, app = start(rig, newer=WorkflowJob(lasts=(35.0,))), rig.proxy._app
+
+    async def failing(scope, receive, send):
+        if f"/runs/{broken.id}/" in scope["path"]:
+            raise Transient("502 Bad Gateway")
+        await app(scope, receive, send)
+
+    rig.proxy._app = failing
+    await rig.run(240)
+    assert {row.name: row.conclusion for row in await judged_rows(rig)} == {"older": "success", "newer": ""}
 
 
 async def test_request_id_zero_hides_no_busy_runner(tmp_path):
