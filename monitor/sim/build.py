@@ -17,7 +17,8 @@ from monitor.sim.faults.group import ALL
 from monitor.sim.github import GitHub
 from monitor.sim.jobs import Repository
 from monitor.sim.nodes import NodesPart
-from monitor.sim.traffic import Seconds, TrafficPart
+from monitor.sim.trace import Seconds
+from monitor.sim.traffic import TrafficPart
 from monitor.sim.world import World
 from monitor.system import yaml_text
 

@@ -8,7 +8,7 @@ from typing import Annotated, Protocol
 import msgspec
 
 from monitor.sim.timeline import Timeline
-from monitor.sim.traffic import Seconds
+from monitor.sim.trace import Seconds
 
 _SCAN_SECONDS = 10.0
 _UNNEEDED_SECONDS = 600.0
