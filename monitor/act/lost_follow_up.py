@@ -46,10 +46,6 @@ CancelledOnPurpose = Callable[[str, str, int], Awaitable[bool | None]]
 """Returns for a connection, a repository and a job id whether the job was cancelled on purpose; None if unknown."""
 
 
-async def _unknown(*_: object) -> None:
-    return None
-
-
 class LostJobFollowUp:
     """Follows each lost job until it is re-run, is left to its author, or has succeeded after all.
 
@@ -64,7 +60,7 @@ class LostJobFollowUp:
         jobs: Jobs,
         rescue: Rescue,
         settings: RescueSettings,
-        on_purpose: CancelledOnPurpose = _unknown,
+        on_purpose: CancelledOnPurpose,
     ) -> None:
         self._fleet = fleet
         self._store = store
