@@ -53,3 +53,17 @@ def test_busiest_hours_of_a_trace_come_first_and_do_not_overlap(tmp_path):
     rows = [f"{at},1,60,{at},linux,success" for at in (5_000, 20_000, 20_100, 20_200, 40_000, 40_100)]
     (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows]))
     assert busy_hours(str(tmp_path / "trace.csv")) == (19_940, 39_940, 4_940)
+
+
+def test_trace_shows_when_runs_have_their_result_and_what_was_thrown_away(tmp_path):
+    rows = ["9000,1,600,1,linux,success", "9000,1,900,1,windows,success"]
+    (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows * 2]))
+    native, oracle, daemon = (
+        play(Cell("trace", "pending", column, 0, str(tmp_path / "trace.csv")))
+        for column in (NATIVE, ORACLE, "all-repeatable")
+    )
+    assert [has_result for one in (native, oracle, daemon) for _, has_result in one.runs] == [False, True, True]
+    assert oracle.runs[0][0] == pytest.approx(908, abs=5)
+    # The two Windows jobs ran until the cancellation, and then again from the beginning.
+    assert oracle.thrown_away == 0
+    assert daemon.thrown_away * 60 / 2 == pytest.approx(daemon.runs[0][0] - 908, abs=30)
