@@ -49,6 +49,7 @@ class Case:
         healthy: the active region is not at fault, so fencing it is a mistake.
         second: without it, the standby is always healthy.
         runs_per_hour: of the random traffic.
+        mix: of its workflows. Gates can only balance the small runs of ``dangerous``: GitHub assigns a run at once.
     """
 
     title: str
@@ -59,6 +60,7 @@ class Case:
     standby_runners: int = MAX_RUNNERS
     standby_nodes: NodesPart = NODES
     runs_per_hour: float = 15.0
+    mix: str = "measured"
     second: SecondFault | None = None
 
 
@@ -84,7 +86,12 @@ CASES = {
         healthy=True,
     ),
     "small-standby": Case(
-        "three nodes left, standby of 4", Remedy.BALANCE, {"node_shortage": _HOME | {"nodes": 3}}, standby_runners=4
+        "three nodes left, standby of 4",
+        Remedy.BALANCE,
+        {"node_shortage": _HOME | {"nodes": 3}},
+        standby_runners=4,
+        runs_per_hour=60.0,
+        mix="dangerous",
     ),
     "cold-standby": Case(
         "region down, cold standby",

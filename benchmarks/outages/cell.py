@@ -118,7 +118,7 @@ def busy_hours(trace: str) -> tuple[float, ...]:
 
 def _fleet(cell: Cell) -> FleetPart:
     case = CASES[cell.case]
-    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True)
+    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True, mix=case.mix)
     if cell.variant == "trace":
         hours = busy_hours(cell.trace) or (WARM_UP,)
         begin = hours[cell.seed % len(hours)] - TRACE_WARM_UP

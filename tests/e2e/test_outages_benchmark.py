@@ -56,14 +56,13 @@ def test_busiest_hours_of_a_trace_come_first_and_do_not_overlap(tmp_path):
 
 
 def test_trace_shows_when_runs_have_their_result_and_what_was_thrown_away(tmp_path):
-    rows = ["9000,1,600,1,linux,success", "9000,1,900,1,windows,success"]
-    (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows * 2]))
+    rows = ["9000,1,600,1,linux,success"] * 2 + ["9000,1,900,1,windows,success"] + ["9120,1,9,2,linux,success"] * 2
+    (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows]))
     native, oracle, daemon = (
         play(Cell("trace", "pending", column, 0, str(tmp_path / "trace.csv")))
         for column in (NATIVE, ORACLE, "all-repeatable")
     )
-    assert [has_result for one in (native, oracle, daemon) for _, has_result in one.runs] == [False, True, True]
-    assert oracle.runs[0][0] == pytest.approx(908, abs=5)
-    # The two Windows jobs ran until the cancellation, and then again from the beginning.
-    assert oracle.thrown_away == 0
+    assert [one.runs[0][1] for one in (native, oracle, daemon)] == [False, True, True]
+    assert (oracle.runs[0][0], oracle.thrown_away) == (pytest.approx(908, abs=5), 0)
+    # Two jobs ran until the cancellation, and the result is that much later.
     assert daemon.thrown_away * 60 / 2 == pytest.approx(daemon.runs[0][0] - 908, abs=30)
