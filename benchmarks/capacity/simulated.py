@@ -64,6 +64,8 @@ def simulate(setup: Setup) -> Simulated:
     scale_set, jobs, pods, runners_up = arc.scale_set(POOL), dict[int, Job](), dict[int, _Pod](), list[int]()
 
     def job_changed(job: Job) -> None:
+        if POOL not in job.labels:  # the other jobs of a trace's runs use GitHub-hosted runners
+            return
         jobs[job.id] = job
         if (
             job.runner_name
