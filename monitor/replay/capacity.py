@@ -299,7 +299,7 @@ def _with_ordinary_day(answer: CapacityDoc, replays: Replays) -> CapacityDoc:
         limits=limits,
         limits_sentence=wording.higher_limit(limits, needed),
         warm=warm,
-        warm_sentence=wording.warm_runners(warm, starts),
+        warm_sentence=wording.warm_runners(warm, starts, nodes_seen=any(row.node for row in replays.rows)),
         values=values,
         warning=wording.interruption(values, question.members),
     )

@@ -122,12 +122,14 @@ def higher_limit(options: Sequence[PredictionDoc], needed: int | None) -> str:
     return f"The objective is missed with a maxRunners of {today.max_runners}. It needs {needed}. {saves}"
 
 
-def warm_runners(options: Sequence[PredictionDoc], starts: Starts) -> str:
+def warm_runners(options: Sequence[PredictionDoc], starts: Starts, *, nodes_seen: bool) -> str:
     """Return whether warm runners are needed, and how long starts take; ``options`` begin with none."""
     with_room = starts.request + starts.container + starts.connect
     times = f"A runner starts in about {span(with_room)}"
     if starts.new_nodes:
         times += f", or in {span(with_room + quantile(map(sum, starts.new_nodes), 0.5))} if it needs a new node"
+    if starts.new_nodes and not nodes_seen:
+        times += ". These figures are rough, because the size of the nodes is guessed from the queue times"
     enough = next((option for option in options if option.met), None)
     if enough is None:
         return f"Warm runners alone don't meet the objective. {times}."
