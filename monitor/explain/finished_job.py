@@ -106,5 +106,6 @@ def _with_wait(place: JobPlace, row: JobRow, job: Job) -> JobPlace:
         return place
     ordered = sorted(((seconds, part) for part, seconds in parts._asdict().items() if seconds), reverse=True)
     details = [f"{duration(seconds)} {_WAITED_FOR[part]}" for seconds, part in ordered]
-    waited = f"queued for {duration(timed.wait)}: {listed(details)}"
-    return replace(place, facts=(*place.facts, waited), waited=waited, waited_for=_WAITED_FOR[ordered[0][1]])
+    longest = _WAITED_FOR[ordered[0][1]]
+    waited = f"queued for {duration(timed.wait)}: {listed(details) if len(details) > 1 else f'all of it {longest}'}"
+    return replace(place, facts=(*place.facts, waited), waited=waited, waited_for=longest)

@@ -41,7 +41,7 @@ async def _read(store: Store, job: Job) -> LoggedJob | None:
             row or JobRow(int(loss.at), pool_of(member), cluster_of(member), job.runner), cause=loss.cause
         )
     if row is None or not row.cause:
-        return row and LoggedJob(row)
+        return None if row is None else LoggedJob(row)
     same_run = await JobLog(store).rows(JobFilter(row.at, math.inf, repository=job.repository, run_id=job.run_id))
     if any(later.name == job.name and 0 < row.attempt < later.attempt for later in same_run):
         return LoggedJob(row, rerun="The job has been re-run since.")

@@ -79,8 +79,12 @@ def job_answer(address: JobAddress, place: JobPlace, now: float, *, anonymous: b
         sentence += f" Cause: {place.cause}."
     if place.waited:
         sentence += f" Its longest wait was {place.waited_for}." if anonymous else f" It was {place.waited}."
-    step = [place.rerun or advice]
-    if place.stage is Stage.STRANDED and address.run and place.state in {JobState.STRANDED, JobState.GHOST}:
+    step = [advice]
+    if place.rerun:
+        step = [place.rerun]
+    elif place.stage is Stage.ENDED and place.cause:
+        step = [f"{_OPEN_RUN} to re-run the job."]
+    elif place.stage is Stage.STRANDED and address.run and place.state in {JobState.STRANDED, JobState.GHOST}:
         host = urlsplit(address.origin).netloc.removeprefix("www.")
         repository = address.repository if host in {"", "github.com"} else f"{host}/{address.repository}"
         step = [
