@@ -8,6 +8,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 from itertools import accumulate
 from typing import Final
 
@@ -38,6 +39,8 @@ TOLERANCE: Final = 0.25
 
 MARGIN: Final = 1.25
 """Factor on the smallest limit that met the objective. In real traffic, later weeks needed up to a quarter more."""
+
+_JOBS_FOR_A_GUESS: Final = 7000
 
 _JOBS_IN_A_DAY: Final = 20
 """Jobs from which a day's share on time means something."""
@@ -168,18 +171,22 @@ def _percent(part: int, whole: int) -> float:
 
 
 class Replays:
-    """Replays one pool's jobs, and remembers the predictions.
-
-    Attributes:
-        starts: how runners start in the active clusters.
-    """
+    """Replays one pool's jobs, and remembers the predictions."""
 
     def __init__(self, rows: Sequence[JobRow], question: Question, pause: Pause = no_pause) -> None:
         self.rows, self.question, self._pause = rows, question, pause
         usual_wait = quantile((wait for row in rows if (wait := row.wait) is not None), 0.5)
         self._workload = Workload(arrivals_of(rows, usual_wait), pause)
         self._predictions: dict[tuple[Starts, int, int | None], tuple[PredictionDoc, int]] = {}
-        self.starts = self._learned(question.active) or learn_starts(rows, *_limits(question.active), pause)
+        self._newest = (
+            Replays(rows[-_JOBS_FOR_A_GUESS:], question, pause) if len(rows) > 3 * _JOBS_FOR_A_GUESS else None
+        )
+
+    @cached_property
+    def starts(self) -> Starts:
+        """How runners start in the active clusters."""
+        active = self.question.active
+        return self._learned(active) or learn_starts(self.rows, *_limits(active), self._pause)
 
     def starts_in(self, members: Sequence[MemberLimits]) -> Starts:
         """Return how runners start in these clusters.
@@ -211,8 +218,21 @@ class Replays:
         """Return the lowest ``maxRunners`` that meets the objective; None if none does."""
         if not self.predict(starts, min_runners, None).met:
             return None
-        limits = range(max(1, min_runners), self.most_wanted(starts, min_runners))
-        return limits.start + bisect_left(limits, True, key=lambda limit: self.predict(starts, min_runners, limit).met)
+
+        def meets(limit: int) -> bool:
+            return self.predict(starts, min_runners, limit).met
+
+        low, high = max(1, min_runners), self.most_wanted(starts, min_runners)
+        # In a long history each replay takes a second. So the newest jobs give a guess, and the search begins there.
+        if self._newest is not None and (guess := self._newest.smallest_limit(starts, min_runners)) is not None:
+            step = 1
+            while low <= guess < high:
+                if meets(guess):
+                    high, guess = guess, guess - step
+                else:
+                    low, guess = guess + 1, guess + step
+                step *= 2
+        return low + bisect_left(range(low, high), True, key=meets)
 
     def _remembered(self, starts: Starts, min_runners: int, max_runners: int | None) -> tuple[PredictionDoc, int]:
         key = starts, min_runners, max_runners

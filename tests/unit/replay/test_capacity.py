@@ -81,6 +81,13 @@ def test_standby_is_big_enough_only_with_the_margin():
         assert capacity(history(), question(limit), only_losses=True).losses[0].verdict == verdict
 
 
+@pytest.mark.parametrize("newest", [20, 60, 150])
+def test_first_guess_in_a_long_history_does_not_change_the_answer(monkeypatch, newest):
+    exact = capacity(history(), question(), only_losses=True)
+    monkeypatch.setattr("monitor.replay.capacity._JOBS_FOR_A_GUESS", newest)
+    assert capacity(history(), question(), only_losses=True) == exact
+
+
 def test_active_cluster_at_its_limit_gets_a_higher_one_and_a_warning():
     answer = capacity(history(6), question(standby=None, limit=6))
     assert [option.met for option in answer.limits][::2] == [False, True]
