@@ -140,7 +140,8 @@ class Rescue:
         except MonitorError:
             return request
         after = after_giving_up(run, found)
-        return request if after.given_up else await self._end(with_runs(request, [after]), [after])
+        updated = with_runs(request, [after])
+        return updated if after.given_up else await self._end(updated, [after])
 
     async def _hand_over(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
         """Answer an operator, who should not wait for runners to start. A new request follows the runs from here."""

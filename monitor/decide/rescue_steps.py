@@ -57,10 +57,12 @@ def after_giving_up(run: RescuedRun, found: RunJobs) -> RescuedRun:
     """Return a run that was given up; it is no longer once someone has re-run it, or it has ended by itself."""
     if found.attempt > max(run.attempt, 1):
         again = _in_new_attempt(replace(run, error=""), found)
-        return replace(again, given_up=False) if again.over else run
-    if found.conclusion and not found.cut_short and _has_started(run, found):
+        if again.over:
+            return replace(again, given_up=False)
+    elif found.conclusion and not found.cut_short and _has_started(run, found):
         return replace(run, given_up=False).closed(f"It finished on its own ({found.conclusion}).")
-    return run
+    # Its command must not begin with a cancellation that GitHub would refuse.
+    return replace(run, ended=bool(found.conclusion))
 
 
 def not_cancelled(run: RescuedRun, why: str) -> RescuedRun:

@@ -34,7 +34,7 @@ def progress(owed: OwedRun) -> str:
     """Return the state of a run that is owed a re-run."""
     if not owed.run.given_up:
         return f"{owed.run}: {owed.run.progress}"
-    return f"{owed.run} was cancelled, and arc-monitor won't re-run it. {owed.run.why_left}"
+    return f"arc-monitor has given up the re-run of {owed.run}. {owed.run.why_left}"
 
 
 def next_step(runs: Sequence[OwedRun]) -> str:

@@ -317,9 +317,9 @@ async def test_cancelled_run_is_shown_until_it_is_rerun_or_dismissed(tmp_path, h
     await site.rig.run(150)
     if end != "by itself":
         (owed,) = site.rig.status.owed
-        assert f"acme/web#{job.run_id} was cancelled, and arc-monitor won't re-run it" in site.overdue
+        assert f"has given up the re-run of acme/web#{job.run_id}" in site.overdue
         assert (site.writes(), site.headline.attention) == (["force-cancel"], "now")
-        assert f"gh run rerun {job.run_id}" in site.headline.remedy
+        assert f"`gh run watch {job.run_id} " in site.headline.remedy
         assert f"`arc-monitor deny {owed.request}`" in site.headline.remedy
     if end == "re-run":
         ended = site.rig.world.jobs.run(job.run_id)
