@@ -13,9 +13,9 @@ from support.redaction.management import NAMESPACE, management
 
 pytestmark = pytest.mark.slow
 
-RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92")
-WITH_OVERFLOW = {"ed678c92"}
-WITH_RESCUE = {"790db83", "48c372f", "ed678c92"}
+RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92", "a0b66d5a")
+WITH_OVERFLOW = {"ed678c92", "a0b66d5a"}
+WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a"}
 
 
 class Installation:

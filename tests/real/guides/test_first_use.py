@@ -64,9 +64,11 @@ def daemon(guide, monkeypatch):
 def test_readme(guide, fleet, monkeypatch):
     guide.names = {JOB: misspelled_job(fleet)}
     exits = NO_FAILED_CHECK | {"arc-monitor explain": {Exit.UNHEALTHY}}
-    checked, explained, *_ = guide.run(until="arc-monitor run", exits=exits).values()
+    checked, explained, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
     assert f"{HOME}  ARC " in checked
     assert "linx" in explained
+    assert "acme/web" in usage
+    assert "No advice" in capacity
     assert (guide.folder / "github-token").stat().st_mode & 0o077 == 0
     with daemon(guide, monkeypatch):
         guide.run()

@@ -83,7 +83,9 @@ _RUN = {
     "test_eks_access_entry": select("docs/credentials.md", starts="aws "),
     "test_verify_a_release": select("docs/release.md", "Verify a release"),
     "test_shell_completion": select("docs/getting-started.md", "Install", starts=("source ", "arc-monitor ")),
-    "test_readme": select("README.md", "A 409, or a job that stays queued", "One cluster", "Two regions"),
+    "test_readme": select(
+        "README.md", "A 409, or a job that stays queued", "Where waiting and money go", "One cluster", "Two regions"
+    ),
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
     "test_scenarios": select("docs/development/scenarios.md"),
