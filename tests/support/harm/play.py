@@ -12,6 +12,7 @@ from support.e2e.play import ScenarioRig, happen, play, run_until
 from support.e2e.rig import START
 from support.harm.exemptions import exemptions
 from support.harm.judge import JobLog, Totals, harm_by_pool, lingering
+from support.job_log.judge import RealJobs, judge_log
 from support.truth.judge import ActualEvents, contradictions
 from support.truth.witness import PAGERDUTY, Witness, hidden_periods
 
@@ -37,6 +38,7 @@ class LoggedRig(ScenarioRig):
         (self.folder / "pagerduty-key").write_text("planted0key")
         super().__post_init__()
         self.log = JobLog(self.world)
+        self.real_jobs = RealJobs(self.world)
 
     def document(self) -> Mapping[str, object]:
         return {"notify": {"pagerduty": {"key_file": "pagerduty-key", "url": PAGERDUTY}}, **super().document()}
@@ -87,7 +89,7 @@ async def compare_played(
     harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, may_repeat)
     actual = happened(scenario, rig)
     harm += lingering(_temporary_steps(rig.status), actual.waits, _healthy_since(scenario), rig.clock.now())
-    untrue = contradictions(rig.witness.said, actual)
+    untrue = contradictions(rig.witness.said, actual) + await judge_log(rig, rig.real_jobs)
     return Comparison(rig.log.totals(may_repeat=may_repeat), alone.totals(), harm, untrue)
 
 
