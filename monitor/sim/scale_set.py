@@ -166,7 +166,8 @@ class RunnerScaleSet:
         for name in tuple(self.listeners):
             self.remove_listener(name)
         for runner in tuple(self.runners.values()):
-            runner.remove()
+            # GitHub refuses to deregister a runner with a job, and fails that job when the runner stays silent.
+            (runner.remove if runner.registered.job is None else runner.vanish)()
         cluster = self.arc.cluster
         cluster.delete("ephemeralrunnersets", self.namespace, self.runner_set)
         cluster.delete("autoscalingrunnersets", self.namespace, self.name)
