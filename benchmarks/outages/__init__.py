@@ -19,7 +19,7 @@ from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, TRACE_FOLLOWED, V
 from benchmarks.tables import show
 
 SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": tuple(range(10))}
-"""By variant; for a trace, the ranks of its busiest hours. A cell takes five to ten seconds of CPU."""
+"""By variant; for a trace, the ranks of its busiest hours. A cell takes about ten seconds of CPU."""
 
 TRACE_CASES = ("down", "pending", "listener")
 """The faults that take turns in the hours of a trace, unless cases are chosen."""
