@@ -206,7 +206,8 @@ class _Sources:
         by_queue: dict[str, list[Member]] = defaultdict(list)
         for member in self.pool.members:
             flow = self._flow(member)
-            if (member.cluster in self.open or member.name in closed) and (flow.backlog or flow.queued):
+            has_jobs = member.cluster in self.open or member.name in closed or member.gate.variable
+            if has_jobs and (flow.backlog or flow.queued):
                 by_queue[member.queue_name].append(member)
         named = Counter(job.member for job in left_behind)
         for members in by_queue.values():
@@ -266,7 +267,8 @@ class _Sources:
     def _listed(self, member: Member) -> int:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
         flow = self._flow(member)
-        if member.cluster in self.open:
+        # After a variable has moved, a working member keeps the jobs that name its scale set (scenario J2b).
+        if member.cluster in self.open or (member.gate.variable and flow.service is Service.FULL):
             return flow.queued or 0 if flow.service in BEHIND or flow.state in _HARMED else 0
         return flow.queued or 0 if flow.service in _STOPPED and member.name in self._searching() else 0
 

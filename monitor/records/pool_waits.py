@@ -93,7 +93,9 @@ def _keeps_up(status: Status, pool: Pool) -> bool:
     if not members or any(assessment.flows.get(name, UNKNOWN_FLOW).service not in KEEPS_UP for name in members):
         return False
     record = status.records.of(pool.name)
-    if record.held_up or record.stranded or any(assessment.flows[name].queued for name in members):
+    # A scale set that a variable no longer names may still have a queue.
+    queues = [*members, *(member.name for member in pool.members if member.gate.variable)]
+    if record.held_up or record.stranded or any(assessment.flows.get(name, UNKNOWN_FLOW).queued for name in queues):
         return False
     # A closed gate or a problem at GitHub delays jobs before any cluster sees them.
     subjects = [Subject(SubjectKind.POOL, pool.name), Subject(SubjectKind.GITHUB, pool.connection)]

@@ -242,7 +242,7 @@ def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None
     # The problem also disappears when the last waiting job fails or is cancelled.
     members = (member_name(one.pool.name, one.cluster) for one in failed)
     if any(status.assessment.flows.get(member, UNKNOWN_FLOW).untested for member in members):
-        sentence = "No job is waiting there now, but none has started since the problem began."
+        sentence = "No job has started there since the problem began."
         return _rerouted(status) or HeadlineDoc("warn", US, f"Not tested yet: {clusters}", sentence, NO_ATTENTION)
     return _rerouted(status) or HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
 

@@ -1,11 +1,12 @@
 """The whole daemon closes a member only on evidence, and reopens what it closed."""
 
 import pytest
-from support.e2e.play import ScenarioRig, ask
+from support.e2e.play import ScenarioRig, ask, play
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 from support.harm.judge import JobLog
-from support.harm.play import LoggedRig
+from support.harm.play import LoggedRig, RigWithoutForecasts
 
+from monitor.demo.scenario import named
 from monitor.demo.scenario.schema import Event, FleetPart
 from monitor.demo.scenario.users import open_clusters
 from monitor.model.switch import SwitchKind
@@ -157,3 +158,11 @@ async def test_pool_in_one_cluster_does_not_inherit_mode_auto(tmp_path):
         "linux": "auto",
         "gpu": "observe",
     }
+
+
+@pytest.mark.full
+async def test_jobs_that_stay_queued_on_the_standby_after_the_variable_went_back_are_shown(tmp_path):
+    _, rig = await play(named("J2b"), tmp_path, RigWithoutForecasts, judged=False)
+    queued = sum(wait.until > rig.clock.now() for wait in rig.log.waits(["linux"]))
+    assert 10 <= rig.status.records.of("linux").queued <= queued + 2  # jobs may have started since the last poll
+    assert document(rig.status).headline.level != "ok"
