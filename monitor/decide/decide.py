@@ -84,9 +84,8 @@ def _decide_pool(
 ) -> Decision:
     state = situation.pools.get(pool.name) or PoolState(pool.name, 0, ())
     failed = _failed_members(pool, state, assessment)
-    needed = (
-        returns.variable_case(PoolLoad(fleet, pool, state, assessment, situation, now), pace) if state.fences else None
-    )
+    load = PoolLoad(fleet, pool, state, assessment, situation, now)
+    needed = returns.variable_case(load, pace) if state.fences else None
     if needed is not None and needed.target is not None:
         reopening = _with_failback(needed, needed.target)
         # If the variable can't go back now, a standby that has failed still needs its failover.

@@ -89,10 +89,10 @@ def _supersedes(fleet: Fleet, decision: Decision) -> bool:
     return asks or decision.kind is DecisionKind.SWITCH
 
 
-def _rank(load: PoolLoad, need: RoutineNeed) -> tuple[bool, bool, str]:
-    """Return a sort key: urgent needs first, and behind one gate a pool that can use it."""
+def _rank(load: PoolLoad, need: RoutineNeed) -> tuple[bool, bool, bool, str]:
+    """Return a sort key: urgent needs first, and behind one gate a pool that can use it and can't do without it."""
     readiness = load.assessment.readiness.get(need.member.name)
-    return not need.urgent, not (readiness and readiness.ready), load.pool.name
+    return not need.urgent, not (readiness and readiness.ready), not load.starved_of(need.member), load.pool.name
 
 
 def _limited(decision: Decision | None) -> tuple[str, ...]:

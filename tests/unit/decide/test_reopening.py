@@ -174,6 +174,15 @@ def test_failed_reopening_is_repeated_sooner_if_the_standby_is_too_small(limit, 
     assert relief(with_history(scene, replace(intent(created_at=NOW - failed_ago), **failed)), "linux") == expected
 
 
+def test_pool_that_can_wait_does_not_hold_back_the_reopening_for_one_that_cannot():
+    scene = in_state((pool(), pool("gpu")), (US,), fences=(FENCE,))
+    scene.flow(STANDBY, Service.FULL, BEHIND, limit=6, running=6, waiting=9, oldest=200.0)
+    scene.flow(f"gpu@{US}", Service.FULL, BEHIND, limit=20, running=20)
+    failed = {"kind": SwitchKind.OVERFLOW_END, "code": Routine.OVERFLOW_FAILED, "source": (EU,), "target": ()}
+    switch = replace(intent(created_at=NOW - 120), pools=("linux", "gpu"), **failed)
+    assert relief(with_history(scene, switch), "linux") == Routine.OVERFLOW
+
+
 def shared_group(opened, **changes):
     """Return two active/active pools behind one group. gpu has two runners in each cluster."""
     scene = in_state((pool(policy=ACTIVE_ACTIVE), pool("gpu", ACTIVE_ACTIVE)), opened, **changes)
