@@ -26,6 +26,9 @@ SECONDS_PER_POLLED_RUNNER = 0.05
 _SHORTEST_GAP = 5.0
 """Seconds without data in which no runner can start, run a job and go."""
 
+_EXITS_WITHIN = 10.0
+"""Seconds from the end of a job until the cluster shows that its runner has exited."""
+
 _MOST_STARTED, _MOST_GAPS = 20_000, 100
 """Most entries that are kept until they are taken."""
 
@@ -147,7 +150,10 @@ class JobWatch:
         for runners in self._namespaces.values():
             if not runners.watch.live and now - runners.watch.known_until > runners.overdue_after:
                 runners.missed.append((runners.watch.known_until, now, GapReason.UNREADABLE))
-            gaps += [LogGap(int(since), int(until), why, self._cluster) for since, until, why in runners.missed]
+            for since, until, why in runners.missed:
+                # A runner exits some seconds after its job, so an outage also hides the jobs that have just ended.
+                began = since - _EXITS_WITHIN if why is GapReason.UNREADABLE else since
+                gaps.append(LogGap(int(began), int(until), why, self._cluster))
             runners.missed.clear()
         return gaps
 
