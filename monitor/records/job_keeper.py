@@ -139,12 +139,9 @@ class JobKeeper:
     def _member_of(self, job: EndedJob, status: Status) -> tuple[Member, ScaleSet] | None:
         """Return the member of a job's scale set. It is remembered, as a deleted scale set finishes its jobs."""
         cluster, installed_as = job.row.cluster, (job.namespace, job.scale_set)
-        seen = status.snapshot.clusters.get(cluster)
-        if seen is not None and cluster in status.fleet.clusters:
-            scale_set = next((one for one in seen.scale_sets or () if (one.namespace, one.name) == installed_as), None)
-            for member in status.fleet.members_of(cluster) if scale_set else ():
-                if scale_set and status.assessment.flows.get(member.name, UNKNOWN_FLOW).installed_as == installed_as:
-                    self._members[cluster, *installed_as] = member, scale_set
+        scale_set = _installed(status, cluster, installed_as)
+        if scale_set is not None and (member := _served_by(scale_set, cluster, status)) is not None:
+            self._members[cluster, *installed_as] = member, scale_set
         return self._members.get((cluster, *installed_as))
 
     def _note_runner_set(self, pending: Pending) -> None:
@@ -275,6 +272,31 @@ class JobKeeper:
     def _failed(self, event: str, error: MonitorError) -> None:
         log.info(event, reason=str(error))
         self._retry_at = self._clock.now() + SAVE_EVERY
+
+
+def _installed(status: Status, cluster: str, installed_as: tuple[str, str] | None) -> ScaleSet | None:
+    """Return the scale set with this namespace and name in a cluster's newest reading."""
+    seen = status.snapshot.clusters.get(cluster)
+    scale_sets = seen.scale_sets or () if seen is not None else ()
+    return next((found for found in scale_sets if (found.namespace, found.name) == installed_as), None)
+
+
+def _served_by(scale_set: ScaleSet, cluster: str, status: Status) -> Member | None:
+    """Return the member whose jobs a scale set runs; None if it belongs to no pool."""
+
+    def installed_as(member: Member) -> tuple[str, str] | None:
+        return status.assessment.flows.get(member.name, UNKNOWN_FLOW).installed_as
+
+    for member in status.fleet.members_of(cluster):
+        if installed_as(member) == (scale_set.namespace, scale_set.name):
+            return member
+    # A second installation of a member's scale set runs its jobs while it holds the session (scenario P42).
+    for member in status.fleet.members if scale_set.scale_set_id is not None else ():
+        if member.scale_set.casefold() == scale_set.scale_set_name.casefold():
+            own = _installed(status, member.cluster, installed_as(member))
+            if own and (own.config_url, own.scale_set_id) == (scale_set.config_url, scale_set.scale_set_id):
+                return member
+    return None
 
 
 def server_of(url: str) -> str:

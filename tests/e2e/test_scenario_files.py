@@ -141,7 +141,7 @@ sources: [somewhere]
         ("at: 1m, ", "", "timeline[0]: each entry needs 'at' and exactly one of fault"),
         ("runners_pending", "runners_tired", "timeline[0]: fault: unknown fault runners_tired"),
         ("cluster: eu-west", "cluster: mars", "timeline[0]: cluster: mars is not defined in the fleet"),
-        ("cluster: eu-west", "place: eu-west", "timeline[0]: runners_pending takes cluster, reason; found place"),
+        ("cluster: eu-west", "place: eu-west", "timeline[0]: runners_pending takes cluster, reason, scale_set; found"),
         ("fault: runners_pending, cluster: eu-west", "ask: dance", "timeline[0]: ask: unknown command dance"),
         ("fault: runners_pending, cluster: eu-west", "daemon: eaten", "timeline[0]: daemon: expected one of restarted"),
         (

@@ -79,6 +79,7 @@ async def test_github_ends_a_stranded_job_and_fails_its_run():
     run(world, clock, 910)
     assert (job.conclusion, job.runner_id) == ("cancelled", None)
     assert (await GitHub(world).get(f"{RUNS}/{job.run_id}"))["conclusion"] == "failure"
+    run(world, clock, 60)  # the listener scales down after its next empty poll
     assert world.arcs["eu"].runners() == ()
 
 
