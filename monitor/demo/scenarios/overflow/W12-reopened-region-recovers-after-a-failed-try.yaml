@@ -9,7 +9,7 @@ timeline:
   - {at: 0s, fault: nodes_full, cluster: eu-west, runners: 2}
   - {at: 10m, fault: runners_pending, cluster: us-east, reason: ImagePullBackOff}
   - {at: 17m, clear: runners_pending}
-lasts: 20m
+lasts: 17m45s
 expect:
   open: [eu-west, us-east]
 never: {}
