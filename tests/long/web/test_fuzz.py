@@ -7,6 +7,7 @@ import pytest
 import schemathesis
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as some
+from schemathesis.specs.openapi.checks import positive_data_acceptance
 from support import samples
 from support.clock import FakeClock
 from support.web.client import publish
@@ -28,6 +29,11 @@ def operations(schema: Any) -> list[Any]:
     return [pytest.param(one.ok(), id=one.ok().label) for one in schema.get_all_operations()]
 
 
+def inapplicable(operation: Any) -> list[Any]:
+    """Return the checks that don't apply: no schema can say that ``since`` is before ``until``, or list cursors."""
+    return [positive_data_acceptance] if operation.path == "/api/v1/jobs" else []
+
+
 OPEN = schemathesis.openapi.from_asgi("/api/v1/openapi.json", served())
 BOUNDED = settings(
     max_examples=25, derandomize=True, deadline=None, suppress_health_check=list(HealthCheck), database=None
@@ -38,7 +44,7 @@ BOUNDED = settings(
 @BOUNDED
 @given(some.data())
 def test_any_request_gets_a_documented_response(operation, data):
-    data.draw(operation.as_strategy()).call_and_validate()
+    data.draw(operation.as_strategy()).call_and_validate(excluded_checks=inapplicable(operation))
 
 
 GUARDED = schemathesis.openapi.from_dict(openapi())
@@ -59,4 +65,6 @@ def test_only_requests_with_the_token_are_answered(guarded, operation, data):
     refused = case.call(app=guarded, headers={"Authorization": "Bearer nonsense"})
     assert refused.status_code in {401, 405}
     case.validate_response(refused)
-    case.call_and_validate(app=guarded, headers={"Authorization": f"Bearer {TOKEN}"})
+    case.call_and_validate(
+        app=guarded, headers={"Authorization": f"Bearer {TOKEN}"}, excluded_checks=inapplicable(operation)
+    )
