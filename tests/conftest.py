@@ -1,10 +1,12 @@
 """Fixtures for all tests, their selection by markers, and the handling of missing real components."""
 
 import gc
+import logging
 import os
 import shutil
 import signal
 import sys
+import threading
 import time
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
@@ -44,6 +46,17 @@ time.tzset()
 # Whatever a shell starts in the background ignores SIGINT, and so would every command that a test interrupts.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def _is_from_the_product(record: logging.LogRecord) -> bool:
+    """Return False for asyncio's warning when a simulated server, in its thread, writes to a watch that was closed.
+
+    It would otherwise appear in the output of a command that runs in the test's process.
+    """
+    return record.thread == threading.main_thread().ident or record.msg != "socket.send() raised exception."
+
+
+logging.getLogger("asyncio").addFilter(_is_from_the_product)
 
 FULL = frozenset(("real", "long", "e2e/redaction", "unit/system/test_spans.py", "unit/tools/test_grafana_schema.py"))
 """Folders and files whose tests all run only in ``make test-all``; ``make test`` does not even load them."""
