@@ -137,9 +137,12 @@ async def failback(stage: Stage, narrator: Narrator, failover: SwitchDoc) -> Non
         f"{HOME} passed its readiness checks", lambda status: _ready(status, HOME, fenced=True) or None
     )
     narrator.change(f"$ arc-monitor switchover --back {failover.id} --yes")
-    code, printed = await stage.command(
-        "switchover", "--back", failover.id, "--yes", "--reason", "region has recovered"
-    )
+    command = ("switchover", "--back", failover.id, "--yes", "--reason", "region has recovered")
+    code, printed = await stage.command(*command)
+    # While its first runners start, a reopened cluster can be unready for one poll, and the command is then refused.
+    if code != 0:
+        await narrator.until("ready again", lambda status: _ready(status, HOME, fenced=True) or None, quiet=True)
+        code, printed = await stage.command(*command)
     for line in printed.splitlines():
         narrator.note(line)
     await narrator.check("The command succeeded", holds=code == 0)
