@@ -123,7 +123,7 @@ def may_read_output(one: Judged, evidence: StrandingEvidence, routing: Routing) 
 
 
 def needs_runs_on(one: Judged, settings: RescueSettings) -> bool:
-    """Return whether a job's workflow file, which may be a stranger's, decides on its re-run or its command."""
+    """Return whether a job's workflow file, which may be from a fork, decides on its re-run or its command."""
     if one.member.gate.strategy is GateStrategy.RUNS_ON_VARIABLE and one.job.begun:
         return True
     return not (unsafe_event(one.run, settings) or excluded(one.run, settings))

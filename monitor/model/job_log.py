@@ -68,10 +68,10 @@ class JobRow(Struct, frozen=True, array_like=True, gc=False):
         at: when its end was seen. It orders the log, decides the row's day, and never changes.
         runner: name of its runner, which identifies the row within a cluster.
         server: address of its GitHub, such as ``https://github.com``.
-        repository: full name; empty for a job that ended before ARC was told about it.
+        repository: full name; empty for a job that ended before ARC learned about it.
         workflow: file name such as ``ci.yml``; ``owner/repo/file.yml`` for a file in another repository.
         job_id: GitHub's number for it. Only GitHub reports that, ``attempt``, ``queued_at`` and ``conclusion``.
-        queued_at: when it began to wait for a runner; after an approval or a concurrency group, if that can be told.
+        queued_at: when it began to wait for a runner; after an approval or a concurrency group, if that is known.
         runner_at: when its runner was created. A warm runner is older than its job.
         node_at: when the runner's pod got a node; ``container_at`` is when its container started.
         ended_at: for a lost job, when its runner stopped. GitHub gives up on it ten minutes later.

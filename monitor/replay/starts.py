@@ -59,7 +59,7 @@ def arrivals_of(rows: Iterable[JobRow], usual_wait: float) -> list[Arrival]:
         if row.started_at is None or row.ended_at is None:
             continue
         queued_at = row.started_at - (usual_wait if row.wait is None else row.wait)
-        # A job that ARC was never told about has no run, and depends on no other job.
+        # A job that ARC never learned about has no run, and depends on no other job.
         run = runs.setdefault((row.repository, row.run_id or -len(arrivals), row.attempt), len(runs))
         arrivals.append(Arrival(queued_at, max(0, row.ended_at - row.started_at), run, row.ended_at))
     return arrivals

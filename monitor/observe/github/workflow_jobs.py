@@ -149,7 +149,7 @@ def _triggers(workflow: Mapping[Any, Any]) -> Mapping[Any, Any]:
 
 
 def _possible_inputs(events: Mapping[Any, Any]) -> dict[str, OneOf]:
-    """Return the values that a workflow's inputs may have when its caller is not known."""
+    """Return the values that a workflow's inputs may have when its caller is unknown."""
     with_inputs = [event for event in ("workflow_dispatch", "workflow_call") if event in events]
     # In a run for any other event, all inputs are empty.
     empty: Values = [None] if len(events) > len(with_inputs) else []

@@ -44,7 +44,7 @@ class EphemeralRunner(NamedTuple):
         scale_set: name of its AutoscalingRunnerSet.
         deleted_at: when its deletion began. After an ordinary job that is the only sign of the end.
         done: whether its phase is a final one.
-        has_job: whether it was told of a job; ``run`` and the following fields describe that job.
+        has_job: whether it was given a job; ``run`` and the following fields describe that job.
     """
 
     namespace: str

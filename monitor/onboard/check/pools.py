@@ -414,7 +414,7 @@ def pinned_rows(members: Sequence[MemberView], facts: Facts) -> Iterator[Row]:
 
 
 def unchecked_workflow_rows(connection: ConnectionFacts, facts: Facts) -> Iterator[Row]:
-    """Report what ``pinned_rows`` could not check. Nobody knows which pools it concerns, so there is one row."""
+    """Report what ``pinned_rows`` could not check. The affected pools are unknown, so there is one row."""
     pools = (pool for pool in facts.settings.fleet.pools.values() if pool.connection == connection.name)
     if not any(len({member.gate for member in pool.members}) > 1 for pool in pools):
         return
