@@ -380,6 +380,14 @@ class Pool:
         """Everything that a switch can open: the members, and the last resort if there is one."""
         return (*self.members, self.last_resort) if self.last_resort else self.members
 
+    @property
+    def can_fail_over(self) -> bool:
+        """Whether its jobs have somewhere else to go: a second cluster, or the last resort.
+
+        A pool without either is a complete setup. Nothing that is said about it mentions failover, standbys or gates.
+        """
+        return len(self.places) > 1
+
     def member(self, cluster: str) -> Member:
         """Return the member in ``cluster``, or the last resort for ``HOSTED``; raise KeyError if there is none."""
         for member in self.places:
@@ -521,6 +529,11 @@ class Fleet:
             serves = tuple(member.gate for member in pool.members)
             alike[name] = numbers.setdefault(serves, len(numbers))
         object.__setattr__(self, "alike", alike)
+
+    @property
+    def can_fail_over(self) -> bool:
+        """Whether any of its pools can fail over."""
+        return any(pool.can_fail_over for pool in self.pools.values())
 
     def members_of(self, cluster: str) -> tuple[Member, ...]:
         """Return the members in ``cluster``."""
