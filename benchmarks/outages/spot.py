@@ -36,7 +36,7 @@ async def _play(folder: Path, config: dict[str, object], seed: int) -> tuple[int
     )
     rig, attempts = FastRig(folder, fleet=fleet, seed=seed), dict[int, Job]()
     rig.world.github.watchers.append(lambda job: attempts.setdefault(job.id, job))
-    reclaim = partial(rig.world.faults.start, "nodes_reclaimed", cluster=HOME, runners=NODES.runners)
+    reclaim = partial(rig.world.faults.start, "nodes_reclaimed", cluster=HOME, runners=NODES.runners, silent=True)
     for number in range(int(HOUR / EVERY)):
         rig.world.timeline.after(DAEMON_AGE + number * EVERY, reclaim)
     await rig.run(DAEMON_AGE + HOUR + AFTERMATH)

@@ -44,6 +44,8 @@ class Operator:
                 self._arc.timeline.after(_RECREATE_SECONDS, self._listener(name).wake_up)
             case "pods" if self._runner(namespace, name).node_lost:  # by force
                 self._runner(namespace, name).delete_node()
+            case "pods" if self._runner(namespace, name).crash_loops:
+                self._runner(namespace, name).delete_crashed_pod()
             case "autoscalinglisteners":
                 self._delete_listener(name)
             case "ephemeralrunners":

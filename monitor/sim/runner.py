@@ -45,18 +45,20 @@ class LostJobEnd:
 
     Attributes:
         conclusion: ``failure``, or ``cancelled`` as users of spot nodes report (runs-on/runs-on#249, ARC#3650).
-        silent: the runner does not report, so GitHub ends the job after ten minutes. Otherwise it ends at once.
+        silent: the runner does not report, so GitHub ends the job after ten minutes. Otherwise it ends the job at once,
+            as the real runner does when it gets SIGTERM.
     """
 
     conclusion: str = "failure"
-    silent: bool = True
+    silent: bool = False
 
     def __post_init__(self) -> None:
         if self.conclusion not in {"failure", "cancelled"}:
             raise ValueError("conclusion must be failure or cancelled")
 
 
-FAILS_SILENTLY = LostJobEnd()
+FAILS_AT_ONCE = LostJobEnd()
+FAILS_SILENTLY = LostJobEnd(silent=True)
 
 
 class EphemeralRunner:
@@ -68,6 +70,7 @@ class EphemeralRunner:
         waits: its pod should have started but can't.
         left_over: its pod and registration were removed, but ARC still counts it as running.
         node_lost: its node does not respond, so nothing about it changes any more.
+        crash_loops: its container was killed and keeps failing, while its pod stays Running.
         job_pod: the pod of its job, if that could not start at once.
     """
 
@@ -80,6 +83,7 @@ class EphemeralRunner:
         self.waits = False
         self.left_over = False
         self.node_lost = False
+        self.crash_loops = False
         self.job_pod: PendingJobPod | None = None
         self._gone = False
         self._lost = False
@@ -172,7 +176,8 @@ class EphemeralRunner:
 
     def connect(self) -> None:
         """Connect to GitHub once its pod runs, unless the cluster can't reach it."""
-        if self.phase == "Running" and not (self.arc.egress_lost or self.registered.online or self.node_lost):
+        dead = self.node_lost or self.crash_loops
+        if self.phase == "Running" and not (self.arc.egress_lost or self.registered.online or dead):
             self.arc.github.connect_runner(self.registered)
 
     def remove(self) -> None:
@@ -186,7 +191,7 @@ class EphemeralRunner:
         self._delete_pod()
         self.delete()
 
-    def drain(self, end: LostJobEnd = FAILS_SILENTLY, grace: float = GRACE_SECONDS) -> None:
+    def drain(self, end: LostJobEnd = FAILS_AT_ONCE, grace: float = GRACE_SECONDS) -> None:
         """Evict its pod through the Eviction API, as a drain does.
 
         A silent runner ignores SIGTERM, and finishes its job if that takes less than the grace period.
@@ -203,13 +208,19 @@ class EphemeralRunner:
         else:
             stop()
 
-    def shut_down(self, end: LostJobEnd = FAILS_SILENTLY) -> None:
+    def consolidate(self) -> None:
+        """Evict its pod as Karpenter does to remove an underused node. Its Event has the type Normal."""
+        self.event("Evicted", "Evicted pod: Underutilized", source="karpenter")
+        self.event("Killing", f"Stopping container {RUNNER}")
+        self.drain()
+
+    def shut_down(self, end: LostJobEnd = FAILS_AT_ONCE) -> None:
         """End its pod during a job, as the kubelet of a reclaimed spot node does."""
         self._disrupt("TerminationByKubelet")
         message = "Pod was terminated in response to imminent node shutdown."
         self._kill(end, status={"reason": "Terminated", "message": message})
 
-    def evict(self, end: LostJobEnd = FAILS_SILENTLY) -> None:
+    def evict(self, end: LostJobEnd = FAILS_AT_ONCE) -> None:
         """Evict the pod, as the kubelet does to free memory on its node."""
         message = "The node was low on resource: memory."
         self.event("Evicted", message)
@@ -223,6 +234,30 @@ class EphemeralRunner:
         elif (job := self.registered.job) is not None:
             self.registered.on_end = partial(self._end, "OOMKilled")
             self.arc.github.end_job(job, "failure")
+
+    def exceed_memory_in_running_pod(self) -> None:
+        """Kill the container of a pod whose ``restartPolicy`` is not ``Never`` (ARC#4155).
+
+        The runner can't register a second time, so its container keeps failing. The pod stays Running, and ARC counts
+        the runner as running until the pod is deleted.
+        """
+        self._lose_contact(FAILS_SILENTLY)
+        self.crash_loops = True
+        if (pod := self._pod()) is None:
+            return
+        now, waiting = self.arc.timeline.now, {"waiting": {"reason": "CrashLoopBackOff"}}
+        killed = kube_objects.terminated(_SIGKILL, "OOMKilled", self._started_at, now)
+        container = kube_objects.container_status(RUNNER, self.scale_set.runner_image, waiting, restarts=1, last=killed)
+        self._pod_status(
+            conditions=kube_objects.ended_conditions(pod, "ContainersNotReady", now),
+            containerStatuses=[container],
+        )
+        self._status(ready=False)
+
+    def delete_crashed_pod(self) -> None:
+        """Delete its pod, whose container keeps failing. ARC then replaces the runner."""
+        self._delete_pod()
+        self._give_up()
 
     def lose_node(self, *, kubelet_only: bool = False) -> None:
         """Lose the node: the pod becomes not ready after 40 s, and is stuck terminating after another 300 s.
@@ -353,6 +388,7 @@ class EphemeralRunner:
             exited()
         else:
             self.phase = "Succeeded"  # so that it is not interrupted again
+            self.scale_set.count()
             self._later(_EXIT_SECONDS, exited)
 
     def _give_up(self) -> None:

@@ -9,7 +9,7 @@ from monitor.act.stored_losses import LOST_JOBS
 from monitor.model.losses import by_cause
 from monitor.model.records import NO_SAMPLE
 from monitor.records.overview import impact_sentence
-from monitor.sim.runner import LostJobEnd
+from monitor.sim.runner import FAILS_SILENTLY, LostJobEnd
 from monitor.sim.workflows import Workflow, WorkflowJob
 from monitor.store.codec import FrameReader, FrameWriter
 
@@ -34,7 +34,7 @@ class Site(Outage):
         return job
 
     def reclaim(self, runners=1, **end):
-        self.faults.start("nodes_reclaimed", cluster=HOME, runners=runners, **end)
+        self.faults.start("nodes_reclaimed", cluster=HOME, runners=runners, silent=True, **end)
 
     def runner_of(self, job):
         return next(one for one in self.rig.world.arcs[HOME].runners() if one.name == job.runner_name)
@@ -171,7 +171,7 @@ async def test_lost_job_that_ends_as_cancelled_is_rerun_unless_that_was_on_purpo
 async def test_job_whose_runner_reports_and_is_gone_within_seconds_is_rerun(tmp_path, fault, conclusion):
     site = await Site(tmp_path, LISTED).start()
     await site.running()
-    site.faults.start(fault, cluster=HOME, conclusion=conclusion, silent=False)
+    site.faults.start(fault, cluster=HOME, conclusion=conclusion)
     await site.rig.run(60)
     assert (site.writes(), sum(site.counted.values())) == (["rerun-failed-jobs"], 1)
 
@@ -181,7 +181,7 @@ async def test_job_whose_runner_reports_and_is_gone_within_seconds_is_rerun(tmp_
 async def test_lost_job_is_not_rerun_if_the_rest_of_its_run_was_cancelled(tmp_path, conclusion):
     site = await Site(tmp_path, REPEATABLE).start()
     job = await site.running(jobs={"test": WorkflowJob(lasts=(100.0,)), "long": WorkflowJob(lasts=(900.0,))})
-    site.runner_of(job).shut_down(LostJobEnd(conclusion))
+    site.runner_of(job).shut_down(LostJobEnd(conclusion, silent=True))
     await site.rig.run(15)
     site.github.end_job(job, conclusion)
     site.github.cancel(site.rig.world.jobs.run(job.run_id))
@@ -193,7 +193,7 @@ async def test_lost_job_is_not_rerun_if_the_rest_of_its_run_was_cancelled(tmp_pa
 async def test_rerun_waits_for_the_run_to_end_and_survives_a_restart(tmp_path):
     site = await Site(tmp_path, LISTED).start()
     job = await site.running(jobs={"test": WorkflowJob(lasts=(100.0,)), "long": WorkflowJob(lasts=(900.0,))})
-    site.runner_of(job).shut_down()
+    site.runner_of(job).shut_down(FAILS_SILENTLY)
     await site.rig.run(120)
     site.rig.crash()  # the failed pod stays until GitHub has ended its job
     await site.rig.run(660)
@@ -221,7 +221,7 @@ async def test_job_is_rerun_at_most_twice(tmp_path):
 
 async def test_reruns_stop_and_an_incident_opens_while_a_pool_keeps_losing_runners(tmp_path):
     site = await Site(tmp_path, LISTED).start()
-    site.faults.start("runners_evicted", cluster=HOME)
+    site.faults.start("runners_evicted", cluster=HOME, silent=True)
     for _ in range(8):
         await site.running()
         await site.rig.run(75)
@@ -254,7 +254,7 @@ async def test_paused_reruns_are_shown_and_resume_on_evidence_or_after_a_quiet_t
 @pytest.mark.parametrize(
     ("fault", "arguments", "lasts"),
     [
-        ("runner_pods_deleted", {}, 60.0),
+        ("runner_pods_deleted", {"silent": True}, 60.0),
         pytest.param("worker_lost", {"kubelet_only": True}, 460.0, marks=pytest.mark.full),
     ],
     ids=["within the grace period", "without its kubelet"],
@@ -275,7 +275,7 @@ async def test_job_that_succeeds_after_a_disruption_is_not_lost(tmp_path, automa
 async def test_drained_job_is_handled_once_whenever_the_daemon_restarts(tmp_path, event):
     site = await Site(tmp_path, LISTED).start()
     job = await site.running(event=event)
-    site.faults.start("runner_pods_deleted", cluster=HOME)
+    site.faults.start("runner_pods_deleted", cluster=HOME, silent=True)
     await site.rig.run(90, lambda _: site.losses)
     site.github.end_job(job, "failure")
     for seconds in (15, 150, 150):
@@ -308,7 +308,7 @@ async def test_restart_does_not_reset_the_hourly_limit_of_reruns(tmp_path):
     for _ in range(2):
         site.rig.crash()
         job = await site.running()
-        site.runner_of(job).shut_down()
+        site.runner_of(job).shut_down(FAILS_SILENTLY)
         await site.rig.run(15)
         site.github.end_job(job, "failure")
         await site.rig.run(120)
@@ -343,7 +343,7 @@ async def test_drained_job_is_rerun_once_after_every_replica_was_replaced(tmp_pa
     await run(135)
     job = world.github.queue_job(world.github.repository("web"), "linux", 300.0)
     await run(45)
-    world.faults.start("runner_pods_deleted", cluster=HOME)
+    world.faults.start("runner_pods_deleted", cluster=HOME, silent=True)
     await run(75)
     for number in range(2):
         old = fleet.leader

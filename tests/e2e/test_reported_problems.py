@@ -112,15 +112,16 @@ async def test_deleted_scale_set_is_not_blamed_on_the_workflow(site):
 
 
 @pytest.mark.parametrize(
-    ("fault", "cause"), [("runner_pods_deleted", "its pod was deleted"), ("node_lost", "its node is not responding")]
+    ("fault", "arguments", "cause"),
+    [("runner_pods_deleted", {"silent": True}, "its pod was deleted"), ("node_lost", {}, "its node is not responding")],
 )
-async def test_job_whose_pod_is_gone_is_lost(site, fault, cause):
+async def test_job_whose_pod_is_gone_is_lost(site, fault, arguments, cause):
     site.single()
     site.wait(MINUTE)
     job = site.job("linux", lasts=30 * MINUTE)
     site.wait(MINUTE)
     assert (await site.explain(job)).state == "running"
-    site.world.faults.start(fault, cluster="north")
+    site.world.faults.start(fault, cluster="north", **arguments)
     site.wait(2 * MINUTE)
     place = await site.explain(job)
     assert (place.state, place.stuck, place.cluster, place.cause) == ("lost", True, "north", cause), site.text

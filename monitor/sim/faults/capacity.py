@@ -51,7 +51,7 @@ class CapacityFaults(FaultGroup):
         cluster: str,
         runners: int | None = None,
         conclusion: str = "failure",
-        silent: bool = True,
+        silent: bool = False,
         grace: float = GRACE_SECONDS,
     ) -> Lasting:
         """Evict busy runners as a drain does. A ``silent`` one works on for ``grace`` seconds, and is then killed."""
@@ -61,7 +61,7 @@ class CapacityFaults(FaultGroup):
         yield  # it is a one-time event
 
     def nodes_reclaimed(
-        self, *, cluster: str, runners: int = 2, conclusion: str = "failure", silent: bool = True
+        self, *, cluster: str, runners: int = 2, conclusion: str = "failure", silent: bool = False
     ) -> Lasting:
         """Shut down a spot node that runs this many of the cluster's oldest jobs."""
         end = LostJobEnd(conclusion, silent)

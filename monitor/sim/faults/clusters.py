@@ -121,7 +121,13 @@ class ClusterFaults(FaultGroup):
             arc.jobs_fail_after = None
 
     def runners_evicted(
-        self, *, cluster: str, after: float = 20.0, share: float = 1.0, conclusion: str = "failure", silent: bool = True
+        self,
+        *,
+        cluster: str,
+        after: float = 20.0,
+        share: float = 1.0,
+        conclusion: str = "failure",
+        silent: bool = False,
     ) -> Lasting:
         """Evict runners from nodes that are short of memory or disk, some seconds into their job."""
         return self._end_runners(
@@ -133,6 +139,16 @@ class ClusterFaults(FaultGroup):
     ) -> Lasting:
         """Make jobs exceed their runner's memory limit after some seconds; with ``one_step`` the runner survives."""
         return self._end_runners(cluster, after, share, partial(EphemeralRunner.exceed_memory, one_step=one_step))
+
+    def runner_containers_killed(self, *, cluster: str, after: float = 20.0, share: float = 1.0) -> Lasting:
+        """Kill runner containers for memory while their pods stay Running. Clearing it deletes these pods."""
+        yield from self._end_runners(cluster, after, share, EphemeralRunner.exceed_memory_in_running_pod)
+        for runner in [runner for arc in self._arcs(cluster) for runner in arc.runners() if runner.crash_loops]:
+            runner.delete_crashed_pod()
+
+    def nodes_consolidated(self, *, cluster: str, after: float = 90.0, share: float = 0.15) -> Lasting:
+        """Evict a share of the runners some seconds into their job, as an autoscaler does to remove underused nodes."""
+        return self._end_runners(cluster, after, share, EphemeralRunner.consolidate)
 
     def _end_runners(self, cluster: str, after: float, share: float, how: Callable[[EphemeralRunner], None]) -> Lasting:
         for arc in self._arcs(cluster):

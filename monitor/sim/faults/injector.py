@@ -115,6 +115,8 @@ class FaultName(StrEnum):
     WORKER_LOST = "worker_lost"
     JOB_MESSAGES_LATE = "job_messages_late"
     REQUEST_IDS_ZERO = "request_ids_zero"
+    NODES_CONSOLIDATED = "nodes_consolidated"
+    RUNNER_CONTAINERS_KILLED = "runner_containers_killed"
 
 
 @dataclass(frozen=True, slots=True)

@@ -142,7 +142,7 @@ async def test_lost_jobs_have_their_cause_once_across_a_restart_and_one_that_suc
     await rig.run(45)
     start(rig, test=WorkflowJob(lasts=(900.0, 80.0), fail_fast=False))
     await rig.run(75)
-    rig.world.faults.start("runner_pods_deleted", cluster=HOME)
+    rig.world.faults.start("runner_pods_deleted", cluster=HOME, silent=True)
     await rig.run(100)
     rig.clock.advance(120)
     rig.crash()  # ARC keeps the lost job's runner for ten minutes, so the next process sees it again

@@ -150,6 +150,11 @@ def _with(drawn: Arguments, **more: tuple[Any, ...]) -> Arguments:
     return draw
 
 
+def _silently(drawn: Arguments) -> Arguments:
+    """Return arguments with which lost runners don't report. Their jobs then seem to run, which is harder to notice."""
+    return lambda random, fleet: drawn(random, fleet) | {"silent": True}
+
+
 KINDS: Mapping[str, tuple[int, Arguments]] = {
     "region_dark": (6, _cluster),
     "api_unreachable": (3, _cluster),
@@ -162,7 +167,7 @@ KINDS: Mapping[str, tuple[int, Arguments]] = {
     "runners_idle": (3, _cluster),
     "runners_left_over": (3, _cluster),
     "runner_quota": (3, _with(_cluster, runners=(0, 1, 3))),
-    "runners_evicted": (2, _with(_cluster, after=(5.0, 30.0), share=(0.5, 1.0))),
+    "runners_evicted": (2, _silently(_with(_cluster, after=(5.0, 30.0), share=(0.5, 1.0)))),
     "nodes_full": (4, _with(_cluster, runners=(0, 1, 2))),
     "jobs_failing": (4, _with(_cluster, after=(4.0, 20.0), share=(0.5, 0.7, 1.0))),
     "jobs_not_offered": (3, _cluster),
@@ -204,7 +209,7 @@ KINDS: Mapping[str, tuple[int, Arguments]] = {
     "jobs_slow": (3, _with(_cluster, factor=(4.0, 12.0))),
     "nodes_cordoned": (2, _cluster),
     "node_lost": (4, _cluster),
-    "runner_pods_deleted": (2, _cluster),
+    "runner_pods_deleted": (2, _silently(_cluster)),
     "second_controller": (2, _with(_all_or_one, replicas=(0, 1))),
     "many_job_names": (1, _cluster),
     "burst": (4, _with(_label, jobs=(15, 60, 200), lasts=(60.0, 240.0), spread=(0.5,), repository=("web", "worker"))),

@@ -121,7 +121,7 @@ def test_records_of_runners_outlive_their_pods(fault, pods_left):
     world, clock = started(interval=0)
     queue(world, 2, lasts=100.0)
     run(world, clock, 30)
-    world.faults.start(fault, cluster="eu")
+    world.faults.start(fault, cluster="eu", **({} if pods_left else {"silent": True}))
     run(world, clock, 300)
     lost = {job.runner_name for job in world.jobs.live()}
     runners, pods = ([one for one in listed(world, kind) if one["metadata"]["name"] in lost] for kind in KINDS)

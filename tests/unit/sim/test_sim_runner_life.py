@@ -87,9 +87,9 @@ def cancelled():
     ("name", "play"),
     [
         ("1-ordinary", Story),
-        ("5-evicted", lambda: Story().run(30).start("runner_pods_deleted", silent=False)),
+        ("5-evicted", lambda: Story().run(30).start("runner_pods_deleted")),
         ("6-cancelled", cancelled),
-        ("7-evicted-silent", lambda: Story().run(30).start("runner_pods_deleted")),
+        ("7-evicted-silent", lambda: Story().run(30).start("runner_pods_deleted", silent=True)),
     ],
 )
 @pytest.mark.parametrize("kind", ["EphemeralRunner", "Pod"])
@@ -158,8 +158,22 @@ def test_lost_job_ends_at_once_or_after_ten_minutes(fault, conclusion, silent):
 
 
 def test_evicted_job_can_finish_within_its_grace_period():
-    story = Story(lasts=40.0).run(30).start("runner_pods_deleted").run(60)
+    story = Story(lasts=40.0).run(30).start("runner_pods_deleted", silent=True).run(60)
     assert (story.job.conclusion, story.job.interrupted, story.exit["exitCode"]) == ("success", False, 0)
+
+
+def test_autoscaler_evicts_a_busy_runner_with_a_normal_event_and_its_job_fails_at_once():
+    story = Story(fault={"name": "nodes_consolidated", "cluster": "eu", "share": 1.0}).run(110)
+    (event,) = (event for event in story.cluster.list("events") if event["reason"] == "Evicted")
+    assert (story.job.conclusion, story.job.interrupted, event["type"]) == ("failure", True, "Normal")
+
+
+def test_runner_whose_container_was_killed_in_a_running_pod_takes_the_place_of_the_next():
+    story = Story(fault={"name": "runner_containers_killed", "cluster": "eu"}).run(700)
+    waiting = story.world.github.queue_job(story.job.repository, POOL, 60.0)
+    story.run(200)
+    assert (story.job.conclusion, story.last("Pod")["status"]["phase"]) == ("failure", "Running")
+    assert (list(story.runners), waiting.started_at) == ([story.name], None)
 
 
 def test_killed_step_gives_the_reason_oomkilled_with_exit_code_0():

@@ -17,6 +17,8 @@ ARGS: dict[FaultName, dict[str, object]] = {
     FaultName.API_SLOW: {"cluster": "eu", "seconds": 20.0},
     FaultName.RUNNERS_OUT_OF_MEMORY: {"cluster": "eu"},
     FaultName.NODES_RECLAIMED: {"cluster": "eu"},
+    FaultName.NODES_CONSOLIDATED: {"cluster": "eu"},
+    FaultName.RUNNER_CONTAINERS_KILLED: {"cluster": "eu"},
     FaultName.WORKER_LOST: {"cluster": "eu"},
     FaultName.JOB_MESSAGES_LATE: {"cluster": "eu"},
     FaultName.JOB_PODS_PENDING: {"cluster": "eu"},

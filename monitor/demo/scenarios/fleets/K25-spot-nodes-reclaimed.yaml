@@ -7,8 +7,8 @@ fleet:
   jobs_last: 3m
   config: {automation: {rescue_lost_jobs: ["acme/*/*"]}}
 timeline:
-  - {at: 0s, fault: nodes_reclaimed, cluster: eu-west, runners: 3}
-  - {at: 8m, fault: nodes_reclaimed, cluster: eu-west, runners: 2}
+  - {at: 0s, fault: nodes_reclaimed, cluster: eu-west, runners: 3, silent: true}
+  - {at: 8m, fault: nodes_reclaimed, cluster: eu-west, runners: 2, silent: true}
 lasts: 22m
 expect:
   reruns: 5

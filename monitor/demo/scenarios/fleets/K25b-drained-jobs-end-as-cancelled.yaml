@@ -7,7 +7,7 @@ fleet:
   jobs_last: 3m
   config: {automation: {rescue_lost_jobs: ["acme/*/*"]}}
 timeline:
-  - {at: 0s, fault: runner_pods_deleted, cluster: eu-west, runners: 3, conclusion: cancelled, silent: false}
+  - {at: 0s, fault: runner_pods_deleted, cluster: eu-west, runners: 3, conclusion: cancelled}
 lasts: 6m
 expect:
   reruns: 3

@@ -3,7 +3,7 @@ title: Every runner is evicted mid-job
 why: The cluster replaces each runner immediately and GitHub takes ten minutes to fail the job, so the problem is easy to miss.
 catalogue: [D3]
 timeline:
-  - {at: 0s, fault: runners_evicted, cluster: eu-west}
+  - {at: 0s, fault: runners_evicted, cluster: eu-west, silent: true}
 lasts: 15m
 expect:
   found:
