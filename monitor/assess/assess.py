@@ -146,23 +146,35 @@ def _match(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[str, Matche
 
 
 def _diagnose(view: View) -> tuple[View, Mapping[str, Response]]:
-    """Return the view with the graded findings of all rules, and the table's responses by member name."""
-    responses: Mapping[str, Response] = {}
-    sightings: dict[tuple[Subject, str], float] = {}
-    findings: list[Finding] = []
-    for second_look in (False, True):
-        found = [one for rule in RULES if rule.second_look is second_look for one in rule.find(view)]
-        for one in found:
-            sightings[one.subject, one.code] = view.memory.sightings.get((one.subject, one.code), view.now)
-        found = [replace(one, since=one.since or sightings[one.subject, one.code]) for one in found]
-        ungraded = _with_findings(view, findings + found) if found else view
-        if not second_look:
-            responses = respond(ungraded)
-        if found:
-            findings += graded(ungraded, responses, found)
-            view = _with_findings(view, findings)
-    view = _with_findings(view, [capped(view, one) for one in findings])
-    return replace(view, memory=replace(view.memory, sightings=sightings)), responses
+    """Return the view with the graded findings of all rules, and the table's responses by member name.
+
+    The rules run in two rounds. Those of the first read only observations, and the table responds to what they find.
+    Those of the second (``second_look``) read the graded findings of the first, for example to compare regions.
+    """
+    first = _find(view, second_look=False)
+    first_ungraded = _with_findings(view, first) if first else view
+    responses = respond(first_ungraded)
+    findings = graded(first_ungraded, responses, first) if first else []
+
+    first_graded = _with_findings(view, findings) if first else view
+    second = _find(first_graded, second_look=True)
+    if second:
+        findings += graded(_with_findings(view, findings + second), responses, second)
+
+    all_graded = _with_findings(view, findings) if second else first_graded
+    diagnosed = _with_findings(view, [capped(all_graded, finding) for finding in findings])
+    sightings = {(finding.subject, finding.code): _first_seen(view, finding) for finding in findings}
+    return replace(diagnosed, memory=replace(view.memory, sightings=sightings)), responses
+
+
+def _find(view: View, *, second_look: bool) -> list[Finding]:
+    """Return what the rules of one round find. A finding that gives no start time began when it was first seen."""
+    found = (finding for rule in RULES if rule.second_look is second_look for finding in rule.find(view))
+    return [replace(finding, since=finding.since or _first_seen(view, finding)) for finding in found]
+
+
+def _first_seen(view: View, finding: Finding) -> float:
+    return view.memory.sightings.get((finding.subject, finding.code), view.now)
 
 
 def _with_findings(view: View, findings: Iterable[Finding]) -> View:

@@ -270,28 +270,49 @@ def _steady(member: MemberView) -> Check:
 
 
 def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check:
-    """Return whether runners start there, as far as its own runners and those of its neighbours show."""
+    """Return whether runners start there, as far as its own runners and those of its neighbours show.
+
+    The check passes, fails, or is undecided (None). ``cluster_started_at`` is when any pool last started a job there.
+    """
     if member.runner_sets is None:
         return checked("runners", None, "no data on runner sets", member.at)
-    flow, stuck = view.flows[member.name], member.memory.stuck
+    flow = view.flows[member.name]
     if flow.overdue and not flow.progressing and not flow.at_limit and member.wanted > member.running:
         return checked("runners", False, describe(view, member), member.at)
-    if stuck is not None and member.memory.progress_at < member.at:
-        pending, failed = (sum(getattr(one, state) for one in member.runner_sets) for state in ("pending", "failed"))
-        lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
-        text = f"no runner has started in {span(lasted)}" if lasted >= 1 else "new runners haven't started yet"
-        text += f" ({pending} pending, {failed} failed)" if pending or failed else ""
-        if lasted >= member.learned.pending_after and not flow.progressing:
-            return checked("runners", False, text, member.at)
-        # Runners that were requested a moment ago do not show yet whether the cluster can start them.
-        started_at = cluster_started_at if lasted < usual_wait(member.learned) else member.last_job_at or 0.0
-        if member.at - started_at >= member.learned.serving_window:
-            return checked("runners", None, text, member.at)
+    if (stuck := _stuck_runners(view, member, cluster_started_at)) is not None:
+        return stuck
     # After an incident, GitHub's count of jobs may stay too high and start idle runners at a standby too.
     idle = idle_despite_jobs(member) if member.expected or member.fence is not None else None
     if (lost := idle or unregistered(member)) is not None:
         return checked("runners", False, lost.text, member.at)
     return checked("runners", True, "no stuck runners", member.at)
+
+
+def _stuck_runners(view: View, member: MemberView, cluster_started_at: float) -> Check | None:
+    """Return a failed or undecided check if wanted runners don't start; None if there is no reason for doubt.
+
+    Say that runners usually take 30 s and ``pending_after`` is 90 s. For the first 30 s, a recent job of any pool in
+    the cluster removes the doubt. After that only one of the member's own does. From 90 s on, the check fails.
+    """
+    stuck, progress_at, own_started_at = member.memory.stuck, member.memory.progress_at, member.last_job_at or 0.0
+    if stuck is None or progress_at >= member.at:
+        return None
+    stuck_for = member.at - max(stuck.since, progress_at, own_started_at)
+    text = _stuck_text(member, stuck_for)
+    if stuck_for >= member.learned.pending_after and not view.flows[member.name].progressing:
+        return checked("runners", False, text, member.at)
+    # Runners that were requested a moment ago do not show yet whether the cluster can start them.
+    started_at = cluster_started_at if stuck_for < usual_wait(member.learned) else own_started_at
+    if member.at - started_at >= member.learned.serving_window:
+        return checked("runners", None, text, member.at)
+    return None
+
+
+def _stuck_text(member: MemberView, stuck_for: float) -> str:
+    pending = sum(runner_set.pending for runner_set in member.runner_sets or ())
+    failed = sum(runner_set.failed for runner_set in member.runner_sets or ())
+    text = f"no runner has started in {span(stuck_for)}" if stuck_for >= 1 else "new runners haven't started yet"
+    return f"{text} ({pending} pending, {failed} failed)" if pending or failed else text
 
 
 _NO_NODE = re.compile(r"\d+ node\(s\) (were unschedulable|had (untolerated )?taint \{node\.kubernetes\.io/.*)")

@@ -295,27 +295,47 @@ class Judge:
         )
 
     def _member(self, member: MemberView) -> None:
-        view = self._view
-        findings = view.of(member)
-        if worst(findings) is not Health.HEALTHY:
-            pool = Subject(SubjectKind.POOL, member.pool.name)
-            findings = tuple(one for one in self._found(pool) if Trait.COMMON in one.traits) + findings
-        limits, seen = self._limits_of(member.pool.name), _reading(findings, known=member.readable)
+        findings = self._findings_of(member)
+        seen = _reading(findings, known=member.readable)
         if seen is Health.BLIND and member.cluster.missed:
-            seen = None
-        began = _total_loss_since(findings)
-        response, flow = self._responses.get(member.name), view.flows[member.name]
-        if response is not None and response.relief.failover:
-            # A single runner that does not start may have a slow node, and proves nothing about the next one.
-            quick = member.quick and flow.backlog is not None and flow.backlog.count > 1
-            compared = response.comparison is not None or response.relief.passed_over
-            if (compared or quick) and view.service[member.name] is not Service.SLOW:
-                began = min(filter(None, (began, flow.since)), default=None)
+            seen = None  # a single missed poll proves nothing
+        limits = self._limits_of(member.pool.name)
+        began = self._outage_began(member, findings)
         if began is not None:
             limits = limits.stopped(quick=member.quick)
         self._judge(
             member.subject, findings, member.at, limits, _signals(member, findings), _unknown(member), seen, began
         )
+
+    def _findings_of(self, member: MemberView) -> tuple[Finding, ...]:
+        """Return a member's findings. If it has a problem, a cause that its whole pool shares comes first."""
+        own = self._view.of(member)
+        if worst(own) is Health.HEALTHY:
+            return own
+        of_pool = self._found(Subject(SubjectKind.POOL, member.pool.name))
+        return tuple(finding for finding in of_pool if Trait.COMMON in finding.traits) + own
+
+    def _outage_began(self, member: MemberView, findings: tuple[Finding, ...]) -> float | None:
+        """Return the first symptom of a clear outage, or None if the case is not clear.
+
+        A clear outage is confirmed sooner: the confirmation counts from this time instead of from the first failed
+        reading, and its limits are shorter. It is clear if the cluster is lost, or if ``_has_stopped`` holds.
+        """
+        symptoms = [_total_loss_since(findings)]
+        if self._has_stopped(member):
+            symptoms.append(self._view.flows[member.name].since)
+        return min((at for at in symptoms if at is not None), default=None)
+
+    def _has_stopped(self, member: MemberView) -> bool:
+        """Return whether the table calls for a failover, and the member is evidently more than slow to start."""
+        response = self._responses.get(member.name)
+        if response is None or not response.relief.failover or self._view.service[member.name] is Service.SLOW:
+            return False
+        if response.comparison is not None or response.relief.passed_over:
+            return True  # another member does better
+        # A single runner that does not start may have a slow node, and proves nothing about the next one.
+        backlog = self._view.flows[member.name].backlog
+        return member.quick and backlog is not None and backlog.count > 1
 
     def _limits_of(self, pool: str) -> Limits:
         """Return the limits of a pool, computed once for all its members."""
