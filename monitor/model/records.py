@@ -192,7 +192,7 @@ class Mark:
 
 
 class IncidentState(StrEnum):
-    """State of an incident. Only ``RESOLVED`` ends it. The values are part of the API."""
+    """State of an incident's jobs. Only ``RESOLVED`` is final. The values are part of the API."""
 
     ONGOING = "ongoing"
     UNKNOWN = "unknown"
@@ -212,6 +212,7 @@ class Impact:
         queued: jobs that are queued now, including the ``stranded`` ones.
         queued_in: their clusters. A backlog can move away from the cause.
         runners_lost: those of ``lost`` whose cluster showed why they lost their runner, by cause.
+        reruns: workflow runs that the daemon has re-run, by itself or on request.
     """
 
     delayed: int = 0
@@ -222,6 +223,7 @@ class Impact:
     stranded: int = 0
     queued_in: tuple[str, ...] = ()
     runners_lost: LossCounts = ()
+    reruns: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,17 +232,22 @@ class Cause:
 
     Attributes:
         wide: it is about a whole cluster or GitHub, so that it also explains the problems of other pools there.
+        seen_at: when its finding was last seen; None in records of older versions.
     """
 
     code: str = ""
     title: str = ""
     sentence: str = ""
     wide: bool = False
+    seen_at: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class JobIncident:
     """A time in which jobs were held up or failed.
+
+    ``state`` follows its jobs. When they run again while the cause remains, as after a failover, it is also
+    ``mitigated``. Its record is kept current until it is ``closed``.
 
     Attributes:
         started_at: when the first delayed job was queued, or the first job failed.
@@ -248,8 +255,11 @@ class JobIncident:
         updated_at: when its state was last judged.
         pools: all pools that it has affected; ``open_pools`` are those that have not recovered for long enough.
         clusters: where the jobs were held up; empty if the cause is at GitHub.
-        next_step: one sentence, with a command in backticks; empty once it is resolved.
-        switches: ids of the switches of its pools that began during it.
+        next_step: one sentence, with a command in backticks; empty once it is closed.
+        switches: ids of the switches of its pools that began before it was closed.
+        failed_over_to: the targets of its finished failovers; ``overflowed_to`` those of its overflows.
+        cause_remains: whether the cause was still there when its jobs were last seen to run.
+        cause_gone_at: when it was closed, if it stayed mitigated after it was resolved.
     """
 
     id: str
@@ -265,11 +275,30 @@ class JobIncident:
     severity: Severity = Severity.TICKET
     next_step: str = ""
     switches: tuple[str, ...] = ()
+    failed_over_to: tuple[str, ...] = ()
+    overflowed_to: tuple[str, ...] = ()
+    cause_remains: bool = False
+    cause_gone_at: float | None = None
 
     @property
     def resolved(self) -> bool:
-        """Whether it has ended."""
+        """Whether its jobs have started in time for long enough. Jobs that wait after that open a new incident."""
         return self.state is IncidentState.RESOLVED
+
+    @property
+    def mitigated(self) -> bool:
+        """Whether its jobs run again, but the cause is not gone."""
+        return self.cause_remains and not self.jobs_wait
+
+    @property
+    def closed(self) -> bool:
+        """Whether it is resolved and the cause is gone, so that its record no longer changes."""
+        return self.resolved and not self.cause_remains
+
+    @property
+    def closed_at(self) -> float | None:
+        """When the last job was affected or the cause was gone, whichever is later; None until it is closed."""
+        return (self.cause_gone_at or self.affected_at) if self.closed else None
 
     @property
     def jobs_wait(self) -> bool:
@@ -377,7 +406,7 @@ class Records:
     """The records as of one cycle.
 
     Attributes:
-        incidents: open ones and those of the last ``KEPT_DAYS``, oldest first.
+        incidents: open and mitigated ones, and those of the last ``KEPT_DAYS``, oldest first.
         jobs: by pool.
         slot_at: the start of the slot that is not stored yet; ``slot`` has its samples by pool.
         totals: by pool, the finished slots since this process started.

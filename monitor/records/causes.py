@@ -54,14 +54,15 @@ def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
     began = finding.since if finding is not None and finding.since is not None else status.at
     failing = finding is not None and finding.code == JOBS_FAIL
     since = jobs.waiting[0].since if jobs.waiting and not failing else min(began, status.at)
-    return Harm(pool, jobs, since, members, finding, _stored(finding))
+    return Harm(pool, jobs, since, members, finding, stored_cause(finding, status.at))
 
 
-def _stored(finding: Finding | None) -> Cause:
+def stored_cause(finding: Finding | None, now: float) -> Cause:
+    """Return the form in which an incident keeps a finding that is seen now."""
     if finding is None:
         return Cause()
     wide = finding.subject.kind in {SubjectKind.CLUSTER, SubjectKind.GITHUB}
-    return Cause(finding.code, finding_title(finding), one_line(finding.sentence)[:_LONGEST], wide)
+    return Cause(finding.code, finding_title(finding), one_line(finding.sentence)[:_LONGEST], wide, now)
 
 
 def _cause(status: Status, pool: Pool, members: Iterable[Member]) -> Finding | None:

@@ -3,25 +3,38 @@
 This is the only record of incidents. The status page, notifications, metrics and reports render it.
 
 A pool joins an open incident that has the same cause in the same cluster. It leaves once its jobs have been seen to
-start in time for ``RESOLVED_AFTER`` seconds, and the incident ends with its last pool.
+start in time for ``RESOLVED_AFTER`` seconds, and the incident is resolved with its last pool. If the cause is still
+there, the incident stays mitigated, and its record is kept current until the cause is gone.
 """
 
 import hashlib
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 
+from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW, WAITS
+from monitor.model.github import Run
 from monitor.model.losses import LossCounts, count_losses
-from monitor.model.member_name import member_name
-from monitor.model.records import DELAYED_AFTER, KEPT_DAYS, Impact, IncidentState, JobIncident, PoolJobs, add_known
+from monitor.model.records import (
+    DELAYED_AFTER,
+    KEPT_DAYS,
+    Cause,
+    Impact,
+    IncidentState,
+    JobIncident,
+    PoolJobs,
+    add_known,
+)
 from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.model.switch import HistoryEntry, IncidentEvent, incident_id
+from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, SwitchKind, incident_id
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
 from monitor.records.causes import SYMPTOMS, Harm, harm_of
 from monitor.records.jobs import BEHIND, open_clusters
+from monitor.records.mitigation import with_present_cause
 from monitor.records.sampling import Step
 from monitor.records.urgency import needs_operator, next_step
 
@@ -47,31 +60,39 @@ _DELAYED = WAITS.index(DELAYED_AFTER) + 1
 """The first bucket of delayed jobs."""
 
 
+@dataclass(slots=True)
+class _Seen:
+    """What this process has seen of one incident. After a restart, the stored numbers stand until it has seen more."""
+
+    started_late: int = 0
+    reruns: set[Run] = field(default_factory=set)
+
+
 class IncidentTracker:
-    """Keeps the open incidents and those of the last ``KEPT_DAYS``."""
+    """Keeps the open and the mitigated incidents, and those of the last ``KEPT_DAYS``."""
 
     def __init__(self) -> None:
-        self._resolved: tuple[JobIncident, ...] = ()
-        self._open: dict[str, JobIncident] = {}
+        self._closed: tuple[JobIncident, ...] = ()
+        self._current: dict[str, JobIncident] = {}
         self._clear_since: dict[str, float] = {}
-        self._started_late: dict[str, int] = {}
+        self._seen: dict[str, _Seen] = defaultdict(_Seen)
         self._urgent_since: dict[str, float] = {}
 
     @property
     def incidents(self) -> tuple[JobIncident, ...]:
-        """The resolved incidents in the order of their ends, then the open ones."""
-        return (*self._resolved, *self._open.values()) if self._open else self._resolved
+        """The closed incidents in the order of their ends, then the open and mitigated ones."""
+        return (*self._closed, *self._current.values()) if self._current else self._closed
 
     def restore(self, stored: Iterable[JobIncident], *, keep_own: bool) -> None:
         """Continue with stored incidents; ``keep_own`` keeps those that this process has not been able to store."""
         known = {incident.id: incident for incident in (*stored, *(self.incidents if keep_own else ()))}
-        self._resolved = tuple(incident for incident in known.values() if incident.resolved)
-        self._open = {name: incident for name, incident in known.items() if not incident.resolved}
+        self._closed = tuple(incident for incident in known.values() if incident.closed)
+        self._current = {name: incident for name, incident in known.items() if not incident.closed}
 
     def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: Step) -> list[HistoryEntry]:
         """Add one cycle, and return the history entries for what began, changed and ended."""
-        before, pools = dict(self._open), status.fleet.pools
-        inside = {name: incident.id for incident in self._open.values() for name in incident.open_pools}
+        before, pools = dict(self._current), status.fleet.pools
+        inside = {name: incident.id for incident in self._current.values() for name in incident.open_pools}
         harms = {name: harm_of(status, pool, jobs[name]) for name, pool in pools.items() if jobs[name].held_up}
         self._clear_since = {
             name: status.at if _still_delayed(jobs[name], status.at) else self._clear_since.get(name, status.at)
@@ -79,15 +100,15 @@ class IncidentTracker:
             if _can_tell(status, name) and not _may_be_stranded(status, jobs[name])
         }
         for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
-            if name not in inside or self._left_unwatched(self._open[inside[name]], harm, status.at):
+            if name not in inside or self._left_unwatched(self._current[inside[name]], harm, status.at):
                 self._join(harm, status, step)
         entries: list[HistoryEntry] = []
-        for incident in tuple(self._open.values()):
+        for incident in tuple(self._current.values()):
             advanced = self._advanced(incident, harms, jobs, status, step)
             entries += _history(before.get(incident.id), advanced)
             self._keep(advanced)
-        if self._resolved and status.at - self._resolved[0].affected_at > KEPT_DAYS * DAY:
-            self._resolved = self._resolved[1:]
+        if self._closed and status.at - self._closed[0].affected_at > KEPT_DAYS * DAY:
+            self._closed = self._closed[1:]
         return entries
 
     def _left_unwatched(self, incident: JobIncident, harm: Harm, now: float) -> bool:
@@ -95,12 +116,12 @@ class IncidentTracker:
         if now - incident.updated_at < UNWATCHED or harm.since - incident.affected_at < UNWATCHED:
             return False
         others = tuple(name for name in incident.open_pools if name != harm.pool.name)
-        self._open[incident.id] = replace(incident, open_pools=others)
+        self._current[incident.id] = replace(incident, open_pools=others)
         return True
 
     def _join(self, harm: Harm, status: Status, step: Step) -> None:
         name, now = harm.pool.name, status.at
-        incident = next((one for one in self._open.values() if _explains(one, harm, now)), None)
+        incident = next((one for one in self._current.values() if _explains(one, harm, now)), None)
         if incident is None:
             new_id = incident_id(harm.since, hashlib.sha256(f"{name} {now}".encode()).hexdigest()[:4])
             incident = JobIncident(
@@ -108,7 +129,7 @@ class IncidentTracker:
             )
         # An incident opens only after jobs have waited for a while.
         waited = sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting)
-        self._open[incident.id] = replace(
+        self._current[incident.id] = replace(
             incident,
             started_at=min(incident.started_at, harm.since),
             pools=_with(incident.pools, [name]),
@@ -119,6 +140,7 @@ class IncidentTracker:
     def _advanced(
         self, incident: JobIncident, harms: Mapping[str, Harm], jobs: Mapping[str, PoolJobs], status: Status, step: Step
     ) -> JobIncident:
+        """Return the incident after another cycle."""
         now = status.at
         pools = tuple(
             name
@@ -126,29 +148,34 @@ class IncidentTracker:
             if name in status.fleet.pools and now - self._clear_since.get(name, now) < RESOLVED_AFTER
         )
         own = [harms[name] for name in pools if name in harms]
-        begun = (one.id for one in status.switches if one.created_at >= incident.started_at and {*one.pools} & {*pools})
-        incident = replace(
-            incident,
+        members = self._members(incident, status)
+        # After a pool has left, only what happens in the incident's clusters still belongs to it.
+        followed = {*pools, *(member.pool for member in members)}
+        names = {member.name for member in members}
+        lost = [job for name in followed for job in jobs[name].lost if name in pools or job.member in names]
+        advanced = replace(
+            _with_switches(incident, followed, status),
             open_pools=pools,
             updated_at=now,
-            impact=self._impact(incident, own, sum(len(jobs[name].lost) for name in pools), step, status),
+            impact=self._impact(incident, own, members, len(lost), step, status),
             severity=self._severity(incident, own, status),
         )
-        if not own:
-            state = _quiet_state(pools, self._clear_since)
-            return replace(incident, state=state, next_step=_QUIET_STEPS[state])
-        worst = max(own, key=lambda harm: (harm.cause.code not in SYMPTOMS, len(harm.jobs.waiting)))
-        weak = worst.cause.code in SYMPTOMS and incident.cause.code not in SYMPTOMS
-        past_peak = worst.cause.code == incident.cause.code and incident.impact.queued < incident.impact.delayed
-        return replace(
-            incident,
-            state=IncidentState.ONGOING,
-            affected_at=now,
-            clusters=_with(incident.clusters, () if weak else (name for harm in own for name in harm.clusters)),
-            cause=incident.cause if weak or past_peak or not worst.cause.code else worst.cause,
-            next_step=next_step(status, own),
-            switches=_with(incident.switches, begun)[:MOST_SWITCHES],
-        )
+        if own:
+            return _ongoing(advanced, own, status)
+        state = _quiet_state(pools, self._clear_since)
+        advanced = replace(advanced, state=state, next_step=_QUIET_STEPS[state])
+        if advanced.jobs_wait:
+            return advanced
+        advanced = with_present_cause(advanced, members, lost, status)
+        return replace(advanced, cause_gone_at=now) if incident.resolved and advanced.closed else advanced
+
+    def _members(self, incident: JobIncident, status: Status) -> list[Member]:
+        """Return the scale sets in which an incident's jobs were held up, unless a newer incident is about them."""
+        newer = [other for other in self._current.values() if other.affected_at > incident.affected_at]
+        taken = {(pool, cluster) for other in newer for pool in other.open_pools for cluster in other.clusters}
+        pools = (status.fleet.pools[name] for name in incident.pools if name in status.fleet.pools)
+        members = (member for pool in pools for member in pool.members if member.cluster in incident.clusters)
+        return [member for member in members if (member.pool, member.cluster) not in taken]
 
     def _severity(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> Severity:
         """Return ``PAGE`` once a person has been needed, so that the page does not end while jobs still wait."""
@@ -158,24 +185,34 @@ class IncidentTracker:
         lasted = status.at - self._urgent_since.setdefault(incident.id, status.at)
         return Severity.PAGE if lasted >= URGENT_AFTER else incident.severity
 
-    def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, status: Status) -> Impact:
-        now = status.at
+    def _impact(
+        self,
+        incident: JobIncident,
+        harms: Sequence[Harm],
+        members: Sequence[Member],
+        cut_off: int,
+        step: Step,
+        status: Status,
+    ) -> Impact:
+        """Return the impact after another cycle; ``cut_off`` counts the jobs that lack their runner now."""
+        now, seen = status.at, self._seen[incident.id]
         before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
         # A delayed job that starts later than this was queued after the incident's end.
         pools = incident.open_pools if harms or now - incident.affected_at <= DELAYED_AFTER else ()
         samples = (step.samples[name] for name in pools if name in step.samples)
-        late = sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
-        late = self._started_late[incident.id] = self._started_late.get(incident.id, 0) + late
+        seen.started_late += sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
+        names = {member.name for member in members}
+        seen.reruns.update(owed.run.key for owed in status.owed if owed.run.queued and names & {*owed.run.members})
         lost = before.lost
         for member in (member for harm in harms for member in harm.members):
             lost = add_known(lost, step.failed.get(member.name))
-        counts = zip_longest(before.runners_lost, _runners_lost(incident, status), fillvalue=0)
+        counts = zip_longest(before.runners_lost, _runners_lost(members, incident.started_at, status), fillvalue=0)
         runners_lost = tuple(map(max, counts))
-        if seen := max(cut_off, sum(runners_lost)):
-            lost = max(lost or 0, seen)
+        if without_runner := max(cut_off, sum(runners_lost)):
+            lost = max(lost or 0, without_runner)
         waits = [now - job.since for job in waiting]
         return Impact(
-            delayed=max(before.delayed, late, sum(seconds > DELAYED_AFTER for seconds in waits)),
+            delayed=max(before.delayed, seen.started_late, sum(seconds > DELAYED_AFTER for seconds in waits)),
             longest_wait=max(before.longest_wait, *waits, 0.0),
             job_seconds=before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits),
             lost=lost,
@@ -183,14 +220,15 @@ class IncidentTracker:
             stranded=sum(len(harm.jobs.stranded) for harm in harms),
             queued_in=tuple(sorted({job.cluster for job in waiting})),
             runners_lost=runners_lost,
+            reruns=max(before.reruns, len(seen.reruns)),
         )
 
     def _keep(self, incident: JobIncident) -> None:
-        if incident.resolved:
-            del self._open[incident.id], self._started_late[incident.id]
-            self._resolved = (*self._resolved[1 - MOST_KEPT :], incident)
+        if incident.closed:
+            del self._current[incident.id], self._seen[incident.id]
+            self._closed = (*self._closed[1 - MOST_KEPT :], incident)
         else:
-            self._open[incident.id] = incident
+            self._current[incident.id] = incident
 
 
 _QUIET_STEPS = {
@@ -200,11 +238,60 @@ _QUIET_STEPS = {
 }
 
 
-def _runners_lost(incident: JobIncident, status: Status) -> LossCounts:
-    """Return the runners that an incident's pools have lost in its clusters since it began."""
-    names = (member_name(pool, cluster) for pool in incident.open_pools for cluster in incident.clusters)
-    flows = (status.assessment.flows.get(name, UNKNOWN_FLOW) for name in names)
-    return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= incident.started_at)
+def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> JobIncident:
+    """Return an incident whose jobs are held up, with the cause that explains most of them."""
+    worst = max(harms, key=lambda harm: (harm.cause.code not in SYMPTOMS, len(harm.jobs.waiting)))
+    # The backlog after an outage has a finding of its own, maybe in another cluster. It is still that outage.
+    only_backlog = worst.cause.code in SYMPTOMS and incident.cause.code not in SYMPTOMS
+    clusters = () if only_backlog else (name for harm in harms for name in harm.clusters)
+    return replace(
+        incident,
+        state=IncidentState.ONGOING,
+        affected_at=status.at,
+        clusters=_with(incident.clusters, clusters),
+        cause=incident.cause if only_backlog else _newer_cause(incident, worst.cause),
+        next_step=next_step(status, harms),
+        cause_remains=False,
+    )
+
+
+def _newer_cause(incident: JobIncident, cause: Cause) -> Cause:
+    if not cause.code:
+        return incident.cause
+    # The sentence of one pool counts its pods and jobs. The record keeps the one of the peak, not of the last job.
+    past_peak = incident.impact.queued < incident.impact.delayed
+    if cause.code == incident.cause.code and past_peak and not cause.wide:
+        return replace(incident.cause, seen_at=cause.seen_at)
+    return cause
+
+
+def _with_switches(incident: JobIncident, pools: set[str], status: Status) -> JobIncident:
+    """Return the incident with the switches of these pools that have begun since it did."""
+    begun = [
+        switch
+        for switch in status.switches
+        if switch.created_at >= incident.started_at and pools & {*switch.pools} and switch.kind is not SwitchKind.DRILL
+    ]
+    return replace(
+        incident,
+        switches=_with(incident.switches, (switch.id for switch in begun))[:MOST_SWITCHES],
+        failed_over_to=_with(incident.failed_over_to, _targets(begun, SwitchKind.FAILOVER, status)),
+        overflowed_to=_with(incident.overflowed_to, _targets(begun, SwitchKind.OVERFLOW, status)),
+    )
+
+
+def _targets(switches: Iterable[Intent], kind: SwitchKind, status: Status) -> Iterator[str]:
+    """Yield the names of the clusters that the finished switches of one kind have opened."""
+    for switch in switches:
+        pool = status.fleet.pools.get(switch.pools[0])
+        if pool is not None and switch.kind is kind and switch.outcome in {Outcome.DONE, Outcome.INCOMPLETE}:
+            yield from map(pool.called, switch.target)
+
+
+def _runners_lost(members: Iterable[Member], since: float, status: Status) -> LossCounts:
+    """Return the runners that these scale sets have lost since a time."""
+    flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
+    return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= since)
 
 
 def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentState:
@@ -256,10 +343,10 @@ def _history(before: JobIncident | None, incident: JobIncident) -> Iterator[Hist
         events.append((IncidentEvent.BEGAN, cause))
     elif before.cause.code != incident.cause.code:
         events.append((IncidentEvent.CHANGED, cause))
-    if before is not None and before.state is not incident.state:
-        if incident.state is IncidentState.RESOLVED:
-            events.append((IncidentEvent.OVER, f"{what} jobs are starting on time"))
-        elif incident.state is IncidentState.RECOVERING:
+    if before is not None and incident.closed:
+        events.append((IncidentEvent.OVER, f"{what} jobs are starting on time"))
+    elif before is not None and before.state is not incident.state:
+        if incident.state is IncidentState.RECOVERING:
             events.append((IncidentEvent.EASED, f"{what} jobs are starting again"))
         elif (before.state, incident.state) == (IncidentState.RECOVERING, IncidentState.ONGOING):
             events.append((IncidentEvent.WAITS, f"{what} jobs are queuing again"))

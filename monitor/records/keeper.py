@@ -225,7 +225,10 @@ class Keeper:
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:
             return False
-        urgent = [{one.id: one.severity for one in found if not one.resolved} for found in (incidents, self._saved)]
+        urgent = [
+            {one.id: (one.severity, one.resolved) for one in found if not one.closed}
+            for found in (incidents, self._saved)
+        ]
         return urgent[0] != urgent[1] or now - self._saved_at >= SAVE_EVERY
 
     def _failed(self, event: str, error: MonitorError, now: float) -> None:

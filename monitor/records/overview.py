@@ -3,13 +3,12 @@
 from collections.abc import Iterable, Sequence
 
 from monitor.model.fleet import Pool
-from monitor.model.losses import by_cause, causes_text
+from monitor.model.losses import by_cause
 from monitor.model.member_name import pool_of
 from monitor.model.records import (
     NO_SAMPLE,
     NO_TREND,
     Chore,
-    Impact,
     IncidentState,
     JobIncident,
     Records,
@@ -17,12 +16,11 @@ from monitor.model.records import (
 )
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
-from monitor.model.text import count, listed, name_list, span
 from monitor.model.verdict import Severity
 from monitor.records.alert_names import CODES, runbook_path
 from monitor.records.approvals import approvals
-from monitor.records.causes import JOBS_FAIL
 from monitor.records.checklist import UNTESTED
+from monitor.records.incident_text import cause_sentence, impact_sentence, incident_title, response_sentence, some_names
 from monitor.records.jobs import open_clusters
 from monitor.records.objective import objective_doc
 from monitor.records.schema import ApprovalDoc, ChoreDoc, ImpactDoc, IncidentDoc, ObjectiveDoc, OverviewDoc, PoolRowDoc
@@ -37,6 +35,7 @@ def overview(status: Status) -> OverviewDoc:
     untested = {name for chore in status.records.checklist if chore.code == UNTESTED for name in chore.subjects}
     return OverviewDoc(
         incidents=[incident_doc(incident, waiting) for incident in incidents],
+        mitigated=[incident_doc(incident) for incident in mitigated_incidents(status.records.incidents)],
         approvals=waiting,
         checklist=[chore_doc(chore) for chore in status.records.checklist],
         pools=[_row(status, pool, inside.get(name, ""), untested) for name, pool in status.fleet.pools.items()],
@@ -55,6 +54,12 @@ def open_incidents(incidents: Iterable[JobIncident]) -> list[JobIncident]:
             one.started_at,
         ),
     )
+
+
+def mitigated_incidents(incidents: Iterable[JobIncident]) -> list[JobIncident]:
+    """Return the incidents that are no longer open, but whose cause remains; the newest first."""
+    found = (incident for incident in incidents if incident.resolved and incident.mitigated)
+    return sorted(found, key=lambda incident: -incident.started_at)
 
 
 def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> IncidentDoc:
@@ -79,49 +84,18 @@ def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> 
             queued=impact.queued,
             stranded=impact.stranded,
             runners_lost=by_cause(impact.runners_lost),
+            reruns=impact.reruns,
         ),
         code=cause.code,
         cause_title=cause.title or "Cause unknown",
-        cause=cause.sentence,
+        cause=cause_sentence(incident) if cause.code and not incident.closed else cause.sentence,
         runbook_url=_runbook(cause.code),
         next_step=incident.next_step,
         proposal=next((approval.id for approval in waiting if approval.incident == incident.id), ""),
         switches=list(incident.switches),
+        mitigated=incident.mitigated,
+        response=response_sentence(incident),
     )
-
-
-def incident_title(incident: JobIncident) -> str:
-    """Return the impact and its place in a few words: ``At least 20 linux jobs queued in eu-west``."""
-    pools, impact = _some(sorted(incident.pools)), incident.impact
-    where = f" in {_some(incident.clusters)}" if incident.clusters else ""
-    ongoing = incident.state is IncidentState.ONGOING
-    if incident.cause.code == JOBS_FAIL:
-        return f"{pools} jobs {'are failing' if ongoing else 'failed'}{where}"
-    jobs = impact.queued if ongoing else impact.delayed
-    if not jobs and impact.lost:
-        return f"At least {count(impact.lost, f'{pools} job')} lost{where}"
-    if not jobs:
-        return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
-    state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
-    if ongoing and where and impact.queued_in and not {*impact.queued_in} & {*incident.clusters}:
-        where = f" in {_some(impact.queued_in)}"
-    if len(incident.pools) == 1:
-        return f"At least {count(jobs, f'{pools} job')} {state}{where}"
-    return f"At least {count(jobs, 'job')} {state}{where} ({pools})"
-
-
-def impact_sentence(impact: Impact) -> str:
-    """Return what an incident did to jobs."""
-    causes = f" ({causes_text(by_cause(impact.runners_lost))})" if impact.runners_lost else ""
-    lost = f" At least {count(impact.lost, 'job')} lost{causes}." if impact.lost else ""
-    if not impact.delayed:
-        return f"No job was seen queued for over a minute.{lost}"
-    minutes, longest = count(int(impact.job_seconds / 60), "job-minute"), span(impact.longest_wait)
-    return f"At least {count(impact.delayed, 'job')} delayed, by {minutes} or more. Longest wait seen: {longest}.{lost}"
-
-
-def _some(names: Sequence[str]) -> str:
-    return listed(list(names)) if len(names) <= 3 else name_list(names, 2)
 
 
 def _runbook(code: str) -> str:
@@ -136,7 +110,7 @@ def chore_doc(chore: Chore) -> ChoreDoc:
         code=chore.code,
         severity=chore.severity,
         title=chore.title,
-        summary=f"{chore.title}: {_some(named)}",
+        summary=f"{chore.title}: {some_names(named)}",
         subjects=list(chore.subjects),
         detail=chore.detail,
         next_step=chore.next_step,

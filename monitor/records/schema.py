@@ -10,6 +10,7 @@ class ImpactDoc(Struct, frozen=True):
     ``jobs_lost`` failed in the affected scale sets or lost their runners; null if that is unknown. ``queued`` jobs wait
     now, including the ``stranded`` ones, which have to be re-run. ``runners_lost`` has the lost jobs whose cluster
     showed the cause, by ``node-gone``, ``evicted``, ``drained``, ``out-of-memory`` and ``out-of-disk``.
+    ``reruns`` is the number of workflow runs that arc-monitor has re-run.
     """
 
     sentence: str
@@ -20,6 +21,7 @@ class ImpactDoc(Struct, frozen=True):
     queued: int
     stranded: int
     runners_lost: dict[str, int] = {}
+    reruns: int = 0
 
 
 class IncidentDoc(Struct, frozen=True):
@@ -29,6 +31,8 @@ class IncidentDoc(Struct, frozen=True):
     enough) or ``resolved``; ``ended_at`` is null until then. ``severity`` is ``page`` or ``ticket``. ``code`` names the
     finding that explains it, ``cause_title`` and ``cause`` describe it. ``next_step`` is one sentence with commands in
     backticks. ``proposal`` is the id of a switch that waits for approval, ``switches`` are those that began during it.
+    ``mitigated`` is true while jobs run again but the cause remains, as after a failover. ``state`` is then
+    ``recovering`` or ``resolved``, and the other fields are still updated. ``response`` says what was done about it.
     """
 
     id: str
@@ -48,6 +52,8 @@ class IncidentDoc(Struct, frozen=True):
     next_step: str
     proposal: str
     switches: list[str]
+    mitigated: bool = False
+    response: str = ""
 
 
 class ChoreDoc(Struct, frozen=True):
@@ -123,9 +129,13 @@ class PoolRowDoc(Struct, frozen=True):
 
 
 class OverviewDoc(Struct, frozen=True):
-    """Problems first: open ``incidents`` and the ``checklist``, both worst first, and one row for each pool."""
+    """Problems first: open ``incidents`` and the ``checklist``, both worst first, and one row for each pool.
+
+    ``mitigated`` are the incidents whose ``state`` is ``resolved`` while their cause remains.
+    """
 
     incidents: list[IncidentDoc] = []
+    mitigated: list[IncidentDoc] = []
     approvals: list[ApprovalDoc] = []
     checklist: list[ChoreDoc] = []
     pools: list[PoolRowDoc] = []

@@ -88,5 +88,5 @@ def _point(at: int, sample: Sample) -> PointDoc:
 
 def incidents_since(incidents: Iterable[JobIncident], since: float, pool: str = "") -> list[JobIncident]:
     """Return the incidents that were open at or after ``since``, newest first; with ``pool``, only its own."""
-    found = (one for one in incidents if (not one.resolved or one.affected_at >= since) and pool in {"", *one.pools})
+    found = (one for one in incidents if (not one.closed or one.affected_at >= since) and pool in {"", *one.pools})
     return sorted(found, key=lambda one: -one.started_at)

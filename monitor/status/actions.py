@@ -26,7 +26,8 @@ from monitor.model.status import Status
 from monitor.model.text import inline, quoted, span
 from monitor.model.verdict import Decision
 from monitor.records.approvals import approvals
-from monitor.records.overview import incident_title, open_incidents
+from monitor.records.incident_text import incident_title
+from monitor.records.overview import open_incidents
 from monitor.records.schema import ApprovalDoc
 
 PATH = "/act"

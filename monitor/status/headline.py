@@ -33,7 +33,8 @@ from monitor.model.verdict import (
 )
 from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
-from monitor.records.overview import incident_title, open_incidents
+from monitor.records.incident_text import incident_title
+from monitor.records.overview import open_incidents
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity

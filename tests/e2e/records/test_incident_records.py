@@ -69,7 +69,7 @@ async def test_an_outage_is_dated_and_measured_by_its_jobs_everywhere(tmp_path):
     assert await json_of(rig, f"/api/v1/incidents/{incident.id}") == found
     assert await json_of(rig, "/api/v1/incidents?pool=gpu") == await json_of(rig, "/api/v1/incidents?since=1m") == []
     assert all(f"/incidents/{incident.id}" in text for text in rig.slack)
-    assert b"At least 8 jobs delayed" in (await get(rig, f"/incidents/{incident.id}")).body
+    assert b"At least 8 jobs waited" in (await get(rig, f"/incidents/{incident.id}")).body
 
     # The two pools share a runner group, and each job counts for its own.
     linux, gpu = (await json_of(rig, "/api/v1/report?since=1d"))["pools"]
