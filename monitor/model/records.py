@@ -80,22 +80,22 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     def __add__(self, more: "Sample") -> "Sample":
         """Return the sample of this period and the following one."""
         return Sample(
-            self.seconds + more.seconds,
-            add_waits(self.waits, more.waits),
-            self.on_time + more.on_time,
-            self.estimated + more.estimated,
-            _highest(self.queued, more.queued),
-            max(self.oldest, more.oldest),
-            _highest(self.running, more.running),
-            _highest(self.limit, more.limit),
-            add_usage((*self.usage, *more.usage)) if self.usage and more.usage else self.usage or more.usage,
-            add_known(self.succeeded, more.succeeded),
-            add_known(self.failed, more.failed),
-            self.overflow_seconds + more.overflow_seconds,
-            more.waiting if more.seconds or more.waiting else self.waiting,
-            self.unseen + more.unseen,
-            add_waits(self.lost, more.lost),
-            self.overturned + more.overturned,
+            seconds=self.seconds + more.seconds,
+            waits=add_waits(self.waits, more.waits),
+            on_time=self.on_time + more.on_time,
+            estimated=self.estimated + more.estimated,
+            queued=_highest(self.queued, more.queued),
+            oldest=max(self.oldest, more.oldest),
+            running=_highest(self.running, more.running),
+            limit=_highest(self.limit, more.limit),
+            usage=add_usage((*self.usage, *more.usage)) if self.usage and more.usage else self.usage or more.usage,
+            succeeded=add_known(self.succeeded, more.succeeded),
+            failed=add_known(self.failed, more.failed),
+            overflow_seconds=self.overflow_seconds + more.overflow_seconds,
+            waiting=more.waiting if more.seconds or more.waiting else self.waiting,
+            unseen=self.unseen + more.unseen,
+            lost=add_waits(self.lost, more.lost),
+            overturned=self.overturned + more.overturned,
         )
 
     @property
