@@ -16,7 +16,7 @@ from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
-from enum import StrEnum
+from enum import IntEnum, StrEnum
 from itertools import islice
 from typing import TypeVar
 
@@ -64,12 +64,31 @@ _MAX_ENDED = 10_000
 _MAX_SCALE_SETS = 10_000
 _MAX_GROUPS = 1000
 
-_RANKS = {"requested": 0, "waiting": 0, "pending": 0, "queued": 1, "in_progress": 2, "completed": 3}
 _REPOSITORY = re.compile(r"[A-Za-z0-9_.-]{1,100}/[A-Za-z0-9_.-]{1,100}")
 _DELIVERY = re.compile(r"[\x21-\x7e]{1,64}")
 
 K = TypeVar("K")
 V = TypeVar("V")
+
+
+class _Stage(IntEnum):
+    """How far a job has come. Deliveries arrive in any order, so stages are compared."""
+
+    HELD = 0  # for an approval or a concurrency group
+    QUEUED = 1
+    RUNNING = 2
+    COMPLETED = 3
+
+
+_STAGES = {
+    "requested": _Stage.HELD,
+    "waiting": _Stage.HELD,
+    "pending": _Stage.HELD,
+    "queued": _Stage.QUEUED,
+    "in_progress": _Stage.RUNNING,
+    "completed": _Stage.COMPLETED,
+}
+"""By a job's status, or a delivery's action."""
 
 
 class Taken(StrEnum):
@@ -158,7 +177,7 @@ class WorkflowJobs:
         self._held: OrderedDict[int, None] = OrderedDict()
         self._served: Served | None = None
         self._canaries = Served(frozenset(), every=False)
-        self._past: OrderedDict[int, int] = OrderedDict()
+        self._past: OrderedDict[int, _Stage] = OrderedDict()  # jobs that have left the queue
         self._deliveries: OrderedDict[str, None] = OrderedDict()
         self._running: OrderedDict[int, str] = OrderedDict()
         self._starts: OrderedDict[int, _Started] = OrderedDict()
@@ -208,9 +227,9 @@ class WorkflowJobs:
             heard_at=now,
             deliveries=self._feed.deliveries + 1,
         )
-        rank = _RANKS.get(event.action)
-        if rank is not None:
-            self._fold(event.workflow_job, rank, event.repository.full_name, now)
+        stage = _STAGES.get(event.action)
+        if stage is not None:
+            self._fold(event.workflow_job, stage, event.repository.full_name, now)
         return Taken.NEW
 
     def refuse(self) -> None:
@@ -317,15 +336,15 @@ class WorkflowJobs:
         path = job_path(one.repository, one.job.id)
         reply = await client.get(path, shape=WorkflowJobShape)
         job = reply.data
-        rank = _RANKS.get(job.status, 1)
-        if rank >= 2:
-            self._fold(job, rank, one.repository, reply.at)
-        elif rank == 0:
+        stage = _STAGES.get(job.status, _Stage.QUEUED)
+        if stage >= _Stage.RUNNING:
+            self._fold_started(job, stage, one.repository, reply.at)
+        elif stage is _Stage.HELD:
             # Its approval is reported by another delivery.
             self._waiting.pop(one.job.id, None)
             self._hold(one.job.id)
         elif reply.at - one.job.created_at >= CONFIRM_AFTER and await _run_ended(client, one.repository, job):
-            self._fold(job, _RANKS["completed"], one.repository, reply.at)
+            self._fold_started(job, _Stage.COMPLETED, one.repository, reply.at)
         elif one.job.id in self._waiting:
             self._held.pop(one.job.id, None)
             self._waiting[one.job.id] = replace(one, known_at=reply.at, ask_after=reply.at + CONFIRM_AFTER)
@@ -348,47 +367,73 @@ class WorkflowJobs:
             case Scope.ORGANIZATION:
                 return owner.casefold() == self._url.owner.casefold()
 
-    def _fold(self, job: WorkflowJobShape, rank: int, repository: str, at: float) -> None:
-        """Apply a job's state as of ``at``; a job that has started never returns to an earlier state."""
-        if rank >= 2:
-            self._note_start(job, repository, at)
-            if rank < self._past.get(job.id, 0):
-                return
-            if rank == _RANKS["completed"] and self._past.get(job.id) != rank:
-                self._note_end(job, repository)
-            self._leave_queue(job, at)
-            self._running.pop(job.id, None)
-            if rank == _RANKS["in_progress"] and self._routing.candidates(job.labels).fit:
-                self._running[job.id] = repository
-                _shorten(self._running, MAX_RUNNING)
-            self._past.pop(job.id, None)
-            self._past[job.id] = rank
-            _shorten(self._past, MAX_PAST)
+    def _fold(self, job: WorkflowJobShape, stage: _Stage, repository: str, at: float) -> None:
+        """Apply a delivery that arrived at ``at``."""
+        if stage >= _Stage.RUNNING:
+            self._fold_started(job, stage, repository, at)
             return
+        if job.id in self._past:
+            return  # a late delivery: a job never returns to the queue
         created = self._ours_at(job.created_at)
-        if job.id in self._past or created is None or not self._routing.candidates(job.labels):
+        if created is None or not self._routing.candidates(job.labels):
             return
+        if stage is _Stage.HELD:
+            self._fold_held(job, at)
+        else:
+            self._fold_queued(job, created, repository, at)
+
+    def _fold_started(self, job: WorkflowJobShape, stage: _Stage, repository: str, at: float) -> None:
+        """Record that a job is running or has completed."""
+        # Even a late delivery shows which runner group has started a job.
+        self._note_start(job, repository, at)
+        before = self._past.get(job.id, _Stage.HELD)
+        if stage < before:
+            return
+        if stage is _Stage.COMPLETED and before is not _Stage.COMPLETED:
+            self._note_end(job, repository)
+        self._leave_queue(job, at)
+        self._running.pop(job.id, None)
+        if stage is _Stage.RUNNING and self._routing.candidates(job.labels).fit:
+            self._running[job.id] = repository
+            _shorten(self._running, MAX_RUNNING)
+        self._past.pop(job.id, None)  # moves it to the end, as the oldest entries are dropped first
+        self._past[job.id] = stage
+        _shorten(self._past, MAX_PAST)
+
+    def _fold_held(self, job: WorkflowJobShape, at: float) -> None:
+        """Record that a job is held. If another delivery called it queued, only a read can say which is newer."""
+        self._hold(job.id)
+        if known := self._waiting.get(job.id):
+            self._waiting[job.id] = replace(known, known_at=None, ask_after=at)
+
+    def _fold_queued(self, job: WorkflowJobShape, created: float, repository: str, at: float) -> None:
+        """Record that a job is queued, and when to confirm that with a read."""
         known = self._waiting.get(job.id)
-        if rank == 0:
-            self._hold(job.id)
-            if known is not None:
-                self._waiting[job.id] = replace(known, known_at=None, ask_after=at)
-            return
-        # A delivery that is late, repeated or contradicted by others is confirmed by a read before the job counts.
-        held = job.id in self._held
-        prompt = at - created < CONFIRM_AFTER and not held
-        known_at = at if prompt else known.known_at if known else None
-        # An approval may be missing, so a job's first delivery is confirmed sooner.
-        ask_after = at + (CONFIRM_AFTER if known else PROMPT) if prompt else at
-        since = min(created, at) if at - created < PROMPT and not held else at
-        if known is not None and not held:
-            since = min(since, known.job.created_at)
-        waiting = WaitingJob(since, job.id, frozenset(job.labels), job.html_url or "")
+        known_at: float | None
+        if job.id in self._held or at - created >= CONFIRM_AFTER:
+            # The delivery is late or contradicted by another, so it proves nothing until the job is read.
+            known_at, ask_after = (known.known_at if known else None), at
+        elif known:
+            known_at, ask_after = at, at + CONFIRM_AFTER
+        else:
+            # The delivery that says that the job is held may be missing, so a first delivery is confirmed sooner.
+            known_at, ask_after = at, at + PROMPT
+        waiting = WaitingJob(self._queued_since(job, created, at), job.id, frozenset(job.labels), job.html_url or "")
         self._waiting[job.id] = _Waiting(waiting, repository, known_at, ask_after)
         if len(self._waiting) > MAX_WAITING:
             # Deliveries arrive roughly in order, so the newest job is one of the last two.
-            del self._waiting[max(one.job for one in islice(reversed(self._waiting.values()), 2)).id]
+            newest = max(entry.job for entry in islice(reversed(self._waiting.values()), 2))
+            del self._waiting[newest.id]
             self._dropped_at = at
+
+    def _queued_since(self, job: WorkflowJobShape, created: float, at: float) -> float:
+        """Return when a job entered the queue. Its time of creation says that only if it was never held."""
+        if job.id in self._held:
+            return at
+        # A delivery that comes long after the job's creation may follow an approval that we did not hear of.
+        since = min(created, at) if at - created < PROMPT else at
+        known = self._waiting.get(job.id)
+        return min(since, known.job.created_at) if known else since
 
     def _leave_queue(self, job: WorkflowJobShape, at: float) -> None:
         """Remove a job from the queue. If it ended without a runner, a re-run inherits its queue time."""
