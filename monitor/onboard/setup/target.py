@@ -171,13 +171,11 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
         Permanent: the installation can't be brought into the layout; the message explains why.
     """
     layout = choices.layout or _present_layout(survey)
-    if survey.url.scope is Scope.REPOSITORY and layout is not Layout.VARIABLE:
-        raise Permanent("repositories don't have runner groups; use --layout variable")
-    if survey.url.scope is Scope.ENTERPRISE and layout is Layout.VARIABLE:
-        raise Permanent("enterprises don't have Actions variables; use --layout standby")
+    _refuse_impossible_layout(survey.url.scope, layout)
     families = _families(survey, by_suffix=layout is Layout.VARIABLE)
     clusters = _by_preference(survey, families, choices.order)
     new = [cluster for cluster in clusters if not cluster.scale_sets]
+    # A scale set can become a pool only if a second cluster has it, or is new and can get it.
     left_out = {label: family[0] for label, family in families.items() if len(family) + len(new) < 2}
     owners = _group_owners(survey, clusters, left_out.values())
     names = _pool_names(families.keys() - left_out.keys(), clusters)
@@ -187,21 +185,16 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     for label, family in families.items():
         if label in left_out:
             continue
-        installed = sorted(family, key=lambda each: clusters.index(each.cluster))
-        if layout is Layout.STANDBY:  # a pool that is active in another cluster stays there
-            installed.sort(key=lambda each: _width(_group(survey, each)), reverse=True)
+        installed = _preferred_first(survey, layout, family, clusters)
         _refuse_twins(label, installed)
         if layout is Layout.VARIABLE:
             members = tuple(_named_members(label, installed, new))
         else:
-            model = max((_group(survey, each) for each in installed), key=_width)
-            grouped = _grouped_members(installed, new, group_names)
-            members = tuple(_labelled(label, each) if layout is Layout.LABELS else each for each in grouped)
-            for member in members:
-                serves = layout.all_active or member is members[0]
-                known = gates.get(member.group.casefold())
-                if known is None or (serves and not known.open):  # never close a group that a pool depends on
-                    gates[member.group.casefold()] = Gate(member.group, model, serves)
+            members = tuple(_grouped_members(installed, new, group_names))
+            if layout is Layout.LABELS:
+                members = tuple(_labelled(label, member) for member in members)
+            widest_group = max((_group(survey, each) for each in installed), key=_width)
+            _add_gates(gates, members, widest_group, all_active=layout.all_active)
         pools.append(Pool(names[label], label, variables[names[label]], members))
     _refuse_equal_names(pools)
     if not pools:
@@ -213,6 +206,36 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     used = tuple(cluster for cluster in clusters if cluster.name in involved)
     notes = tuple(_alone(label, installation) for label, installation in left_out.items())
     return Target(layout, used, _with_file_names(pools), tuple(gates.values()), _canary(survey), notes)
+
+
+def _refuse_impossible_layout(scope: Scope, layout: Layout) -> None:
+    """Raise Permanent if GitHub lacks the layout's kind of gate in this scope."""
+    if scope is Scope.REPOSITORY and layout is not Layout.VARIABLE:
+        raise Permanent("repositories don't have runner groups; use --layout variable")
+    if scope is Scope.ENTERPRISE and layout is Layout.VARIABLE:
+        raise Permanent("enterprises don't have Actions variables; use --layout standby")
+
+
+def _preferred_first(
+    survey: Survey, layout: Layout, family: Sequence[Installation], clusters: Sequence[Cluster]
+) -> list[Installation]:
+    """Return the installations of a pool in the order of its members. With a standby, the first one is active."""
+    by_cluster = sorted(family, key=lambda each: clusters.index(each.cluster))
+    if layout is not Layout.STANDBY:
+        return by_cluster
+    # A pool stays active where its group admits most repositories today. The sort is stable, so the order of the
+    # clusters decides between equal groups.
+    return sorted(by_cluster, key=lambda each: _width(_group(survey, each)), reverse=True)
+
+
+def _add_gates(gates: dict[str, Gate], members: Sequence[Member], model: RunnerGroup, *, all_active: bool) -> None:
+    """Add the runner groups of one pool's members to ``gates``, with the access of ``model``."""
+    for member in members:
+        active = all_active or member is members[0]
+        known = gates.get(member.group.casefold())
+        # Pools can share a group. It is open if one of them is active there.
+        if known is None or (active and not known.open):
+            gates[member.group.casefold()] = Gate(member.group, model, active)
 
 
 def _with_file_names(pools: Sequence[Pool]) -> tuple[Pool, ...]:
