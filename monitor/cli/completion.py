@@ -16,7 +16,7 @@ from typing import Annotated, Any
 
 import typer
 
-from monitor.cli.options import Group
+from monitor.cli.options import CommandGroup
 from monitor.model.member_name import member_name
 from monitor.model.text import plain
 from monitor.system.paths import find_config
@@ -153,10 +153,10 @@ def _values(command: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], 
     """Return possible last words with descriptions, and whether a file name is expected."""
     *before, last = words
     name = ""
-    while isinstance(command, Group) and before:
+    while isinstance(command, CommandGroup) and before:
         name, *before = before
         command = command.commands.get(name)
-    if isinstance(command, Group) and not last.startswith("-"):
+    if isinstance(command, CommandGroup) and not last.startswith("-"):
         return [(one, each.get_short_help_str(80)) for one, each in command.commands.items()], False
     options = {option: one for one in command.params for option in one.opts if option.startswith("-")}
     places = [one for one in command.params if not one.opts[0].startswith("-")]

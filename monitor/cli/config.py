@@ -10,10 +10,10 @@ import typer
 
 from monitor.cli.options import (
     AllContextsOption,
+    CommandGroup,
     ConfigOption,
     ContextsOption,
     GitHubTokenOption,
-    Group,
     KubeconfigOption,
     UsageError,
 )
@@ -24,7 +24,7 @@ from monitor.system.paths import find_config
 if TYPE_CHECKING:
     from monitor.model.settings import Settings
 
-app = typer.Typer(cls=Group, help="Create, validate and print configuration files.", no_args_is_help=True)
+app = typer.Typer(cls=CommandGroup, help="Create, validate and print configuration files.", no_args_is_help=True)
 
 FileArgument = Annotated[Path | None, typer.Argument(help="Configuration file (same as --config).")]
 

@@ -13,7 +13,7 @@ from typer.exceptions import TyperException
 
 from monitor import __version__
 from monitor.cli import actions, check, completion, config, replay, run, setup, status, store, trial
-from monitor.cli.options import Exit, Group, UsageError, take_as_typed
+from monitor.cli.options import CommandGroup, Exit, UsageError, take_as_typed
 from monitor.model.errors import ConfigError, MonitorError, Refused
 from monitor.system.open_files import allow_many
 
@@ -22,7 +22,7 @@ _EXITS = "Exit codes: " + ", ".join(f"{code.value} {code.name.lower().replace('_
 _UNKNOWN_OWNER = "(unknown)"
 
 
-class Root(Group):
+class Root(CommandGroup):
     """The root command. It does not fail if the reader closes the pipe early (``| head``)."""
 
     def get_command(self, ctx: Any, cmd_name: str) -> Any:

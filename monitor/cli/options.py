@@ -137,7 +137,7 @@ class UsageError(Permanent):
     """The arguments of a command are invalid."""
 
 
-class Group(TyperGroup):
+class CommandGroup(TyperGroup):
     """A group of commands whose help lists them by heading, with complete descriptions."""
 
     def parse_args(self, ctx: Any, args: list[str]) -> Any:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from monitor.cli.options import Group, UsageError, warn_ignored
+from monitor.cli.options import CommandGroup, UsageError, warn_ignored
 from monitor.cli.submit import duration
 from monitor.model.text import count
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from monitor.model.settings import StoreSettings
     from monitor.store.contents import Contents
 
-app = typer.Typer(cls=Group, help="Manage the daemon's stored state.", no_args_is_help=True)
+app = typer.Typer(cls=CommandGroup, help="Manage the daemon's stored state.", no_args_is_help=True)
 
 _PLACE = "a SQLite file or kubernetes:NAMESPACE/NAME"
 _KUBERNETES = re.compile(r"kubernetes:([a-z0-9-]{1,63})/([a-z0-9-]{1,63})")

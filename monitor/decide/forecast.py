@@ -73,7 +73,7 @@ class Shortfall:
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class PoolGroup:
     """Pools that switch together, because they share runner groups.
 
     Attributes:
@@ -88,7 +88,7 @@ class Group:
         return " ".join((together, "They can't fail over yet.", *self.lacks)) if self.lacks else together
 
 
-def groups(fleet: Fleet, unmanaged: UnmanagedByGroup | None = None) -> tuple[Group, ...]:
+def groups(fleet: Fleet, unmanaged: UnmanagedByGroup | None = None) -> tuple[PoolGroup, ...]:
     """Return the groups of two or more pools of which one has a standby."""
     found = []
     for pools in connected(fleet):
@@ -99,7 +99,7 @@ def groups(fleet: Fleet, unmanaged: UnmanagedByGroup | None = None) -> tuple[Gro
             asking = {name: replace(one, policy=replace(one.policy, mode=Mode.PROPOSE)) for name, one in pools.items()}
             barred = obstacles(replace(fleet, pools=asking), unmanaged=unmanaged).values()
             lacks = [one.remedy or one.sentence for one in barred if len(pools[one.pool].members) > 1]
-        found.append(Group(tuple(name for name in fleet.pools if name in pools), tuple(dict.fromkeys(lacks))))
+        found.append(PoolGroup(tuple(name for name in fleet.pools if name in pools), tuple(dict.fromkeys(lacks))))
     return tuple(found)
 
 

@@ -16,7 +16,7 @@ from monitor.model.errors import Permanent
 from monitor.model.kubernetes import Controller, ScaleSet
 from monitor.model.text import inline, listed, plain, quoted
 from monitor.model.urls import gh
-from monitor.onboard.setup.step import Block, Step, commands
+from monitor.onboard.setup.step import Block, PlanStep, commands
 from monitor.onboard.setup.survey import Cluster, Layout, Survey
 from monitor.onboard.setup.target import Installation, Member, Target
 
@@ -26,22 +26,22 @@ _CONTROLLER_CHART = '"$charts/gha-runner-scale-set-controller"'
 _CONTROLLER_PODS = "app.kubernetes.io/part-of=gha-rs-controller"
 
 
-def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> Step:
+def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> PlanStep:
     """Return the step that installs or changes the scale sets of one cluster."""
     title = f"Set up the scale sets in {cluster.name}"
     members = [member for member in target.members_in(cluster) if member.missing or member.changes]
     if not members:
-        return Step(title, True, ())
+        return PlanStep(title, True, ())
     script = f"arc/{cluster.name}.sh"
     files = {_values_file(member): _values(target, member) for member in members}
     blocks = ("\n".join(f"- {_describe(target, member)}" for member in members), *_advice(members))
     releases = [member.source.scale_set.release for member in members]
     if not all([*releases, *(controller.release for controller in _controllers_to_copy(cluster, members))]):
-        return Step(title, False, (*blocks, *_without_helm(cluster, members)), files)
+        return PlanStep(title, False, (*blocks, *_without_helm(cluster, members)), files)
     body = _install(cluster, members) if members[0].missing else _change(cluster, members)
     files[script] = "\n".join([*_preamble(survey, target, cluster, members), *body]).rstrip() + "\n"
     keep = f"Add the keys in `arc/{cluster.name}/` to your own Helm values, or your next upgrade will undo this step."
-    return Step(title, False, (*blocks, commands(f"sh {script}"), keep), files)
+    return PlanStep(title, False, (*blocks, commands(f"sh {script}"), keep), files)
 
 
 def _describe(target: Target, member: Member) -> str:

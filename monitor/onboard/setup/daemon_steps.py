@@ -6,7 +6,7 @@ from monitor.model.fleet import Fleet, Mode
 from monitor.model.text import quoted
 from monitor.model.urls import Scope, gh
 from monitor.onboard.setup.config_files import CONFIG, TOKEN, VALUES, ChartValues, kubeconfig_of
-from monitor.onboard.setup.step import Block, Commands, Step, commands
+from monitor.onboard.setup.step import Block, Commands, PlanStep, commands
 from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
 from monitor.onboard.setup.target import CANARY_WORKFLOW, Target
 
@@ -14,7 +14,7 @@ SHIPPED = ("chart", "reader-kubeconfig.sh", "watched-cluster-rbac.yaml")
 """What the command copies from the package's ``deploy`` folder into the plan's."""
 
 
-def access_step(survey: Survey, target: Target, progress: Progress) -> Step:
+def access_step(survey: Survey, target: Target, progress: Progress) -> PlanStep:
     """Return the step that creates a read-only service account in each cluster."""
     own = f"KUBECONFIG={quoted(survey.kubeconfig)} " if survey.kubeconfig else ""
     lines = [
@@ -29,10 +29,10 @@ def access_step(survey: Survey, target: Target, progress: Progress) -> Step:
             " `LISTENER_METRICS=1` grants `get` on `pods/proxy`, which gives access to every pod's ports. If you "
             f"don't need queue times and job results, leave it out and remove `listener_metrics` from `{CONFIG}`."
         )
-    return Step("Give arc-monitor read-only access", not lines, (text, commands("mkdir -p kubeconfigs", *lines)))
+    return PlanStep("Give arc-monitor read-only access", not lines, (text, commands("mkdir -p kubeconfigs", *lines)))
 
 
-def run_step(survey: Survey, choices: Choices, progress: Progress) -> Step:
+def run_step(survey: Survey, choices: Choices, progress: Progress) -> PlanStep:
     """Return the step that starts the daemon on the operator's machine."""
     blocks: list[Block] = []
     if not (choices.app_id or survey.token_file or TOKEN in progress.files):
@@ -46,13 +46,13 @@ def run_step(survey: Survey, choices: Choices, progress: Progress) -> Step:
         "In `propose` mode, the daemon only fails over with your approval. Leave it running and open a new terminal.",
         commands("arc-monitor run"),
     ]
-    return Step("Start the daemon", progress.daemon_ran, tuple(blocks))
+    return PlanStep("Start the daemon", progress.daemon_ran, tuple(blocks))
 
 
-def failover_test_step(survey: Survey, target: Target, progress: Progress) -> Step:
+def failover_test_step(survey: Survey, target: Target, progress: Progress) -> PlanStep:
     """Return the step that proves the failover before it is automatic."""
     done = all(pool.name in progress.tested for pool in target.pools)
-    return Step("Test the failover", done, tuple(_tests(survey, target)))
+    return PlanStep("Test the failover", done, tuple(_tests(survey, target)))
 
 
 def _tests(survey: Survey, target: Target) -> Iterator[Block]:
@@ -92,14 +92,14 @@ def _canary_runs(survey: Survey, target: Target) -> Iterator[str]:
     yield f"{tool} run list --workflow {CANARY_WORKFLOW} {repository}"
 
 
-def auto_step(fleet: Fleet) -> Step:
+def auto_step(fleet: Fleet) -> PlanStep:
     """Return the step that makes failover automatic; ``fleet`` is from the current configuration."""
     done = all(pool.policy.mode is Mode.AUTO for pool in fleet.pools.values())
     text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. The daemon reloads the file. Check the result:"
-    return Step("Turn on automatic failover", done, (text, commands("arc-monitor check")))
+    return PlanStep("Turn on automatic failover", done, (text, commands("arc-monitor check")))
 
 
-def chart_step(values: ChartValues, again: str) -> Step:
+def chart_step(values: ChartValues, again: str) -> PlanStep:
     """Return the step that moves the daemon into a cluster; ``again`` is the command that writes the plan."""
     kubectl = 'kubectl --context "$MANAGEMENT"'
     apply = f"--dry-run=client --output yaml | {kubectl} apply --server-side -f -"
@@ -124,7 +124,7 @@ def chart_step(values: ChartValues, again: str) -> Step:
         ),
         Commands(tuple(lines)),
     )
-    return Step("Move the daemon to a management cluster", None, blocks, {VALUES: values.text})
+    return PlanStep("Move the daemon to a management cluster", None, blocks, {VALUES: values.text})
 
 
 def _path(path: str) -> str:

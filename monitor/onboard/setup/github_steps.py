@@ -10,7 +10,7 @@ from monitor.model.text import inline, listed, name_list, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
 from monitor.onboard.names import distinct, valid_name
 from monitor.onboard.setup import terraform
-from monitor.onboard.setup.step import Block, Commands, Step, commands
+from monitor.onboard.setup.step import Block, Commands, PlanStep, commands
 from monitor.onboard.setup.survey import Choices, Progress, Survey
 from monitor.onboard.setup.target import CANARY_WORKFLOW, Gate, Target
 
@@ -49,7 +49,7 @@ def api(url: GitHubUrl, method: str, path: str, options: str = "") -> str:
     return f"{gh(url.host)} api --method {method} {quoted(path.lstrip('/'))} {options}".rstrip()
 
 
-def canary_step(survey: Survey, target: Target, progress: Progress) -> Step:
+def canary_step(survey: Survey, target: Target, progress: Progress) -> PlanStep:
     """Return the step that creates the canary repository and its workflow."""
     url, file = survey.url, f"github/{CANARY_WORKFLOW}"
     lines = []
@@ -63,10 +63,12 @@ def canary_step(survey: Survey, target: Target, progress: Progress) -> Step:
         f"The workflow in `{target.canary}` runs one short job in the cluster you choose. It tests a standby without "
         "using real jobs. To add a workflow, `gh` needs the `workflow` scope: `gh auth refresh --scopes workflow`."
     )
-    return Step("Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: _WORKFLOW})
+    return PlanStep(
+        "Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: _WORKFLOW}
+    )
 
 
-def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
+def groups_step(survey: Survey, target: Target, progress: Progress) -> PlanStep:
     """Return the step that gives each cluster its runner groups."""
     blocks: list[Block] = [
         (
@@ -97,7 +99,7 @@ def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
         "needs `ignore_changes = all`, or a later `terraform apply` can undo a failover. "
         "If you can't create groups, run setup with `--layout variable`."
     )
-    return Step("Create a runner group for each cluster", done, tuple(blocks), files)
+    return PlanStep("Create a runner group for each cluster", done, tuple(blocks), files)
 
 
 def _names(group: RunnerGroup) -> set[str]:
@@ -171,7 +173,7 @@ def _group(survey: Survey, target: Target, gate: Gate, file: str) -> Iterator[st
         yield f'{gh(url.host)} api --method PUT {quoted(groups)}/"$group"/{access}/"$canary" --silent'
 
 
-def variables_step(survey: Survey, target: Target, progress: Progress) -> Step:
+def variables_step(survey: Survey, target: Target, progress: Progress) -> PlanStep:
     """Return the step that creates a variable for each pool."""
     url = survey.url
     shared = " -f visibility=all" if url.scope is Scope.ORGANIZATION else ""
@@ -187,16 +189,16 @@ def variables_step(survey: Survey, target: Target, progress: Progress) -> Step:
     )
     alternative = f"If Terraform manages your variables, use `{terraform.FILE}` instead, with its `ignore_changes`."
     files = {terraform.FILE: terraform.variables(url, target)}
-    return Step("Create a variable for each pool", not lines, (text, Commands(lines), alternative), files)
+    return PlanStep("Create a variable for each pool", not lines, (text, Commands(lines), alternative), files)
 
 
-def workflows_step(target: Target) -> Step:
+def workflows_step(target: Target) -> PlanStep:
     """Return the step in which workflows start to use the variables."""
     rows = "\n".join(
         f"- `runs-on: {inline(pool.label)}` becomes `runs-on: ${{{{ vars.{pool.variable} }}}}`" for pool in target.pools
     )
     text = f"Unchanged workflows keep running in {target.clusters[0].name}, but won't fail over."
-    return Step("Use the variables in your workflows", None, (rows, text))
+    return PlanStep("Use the variables in your workflows", None, (rows, text))
 
 
 def app_link(url: GitHubUrl, permissions: Mapping[str, str]) -> str:
@@ -207,7 +209,9 @@ def app_link(url: GitHubUrl, permissions: Mapping[str, str]) -> str:
     return f"{parts.scheme}://{parts.netloc}/organizations/{url.owner}/settings/apps/new?{urlencode(query)}"
 
 
-def app_step(survey: Survey, choices: Choices, progress: Progress, permissions: Mapping[str, str], again: str) -> Step:
+def app_step(
+    survey: Survey, choices: Choices, progress: Progress, permissions: Mapping[str, str], again: str
+) -> PlanStep:
     """Return the step that registers a GitHub App; ``again`` is the command that writes the plan."""
     url = survey.url
     rights = listed([f"`{name}: {level}`" for name, level in permissions.items()])
@@ -226,4 +230,4 @@ def app_step(survey: Survey, choices: Choices, progress: Progress, permissions: 
         "Then add both IDs to the configuration:",
         commands(f"chmod 600 {APP_KEY}", f"{again} --app-id APP_ID --app-installation INSTALLATION_ID"),
     )
-    return Step("Register a GitHub App", bool(choices.app_id) and APP_KEY in progress.files, blocks)
+    return PlanStep("Register a GitHub App", bool(choices.app_id) and APP_KEY in progress.files, blocks)

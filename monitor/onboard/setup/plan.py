@@ -9,7 +9,7 @@ from monitor.model.text import count, inline, listed, name_list, plain
 from monitor.model.urls import Scope
 from monitor.onboard.setup import arc_steps, daemon_steps, github_steps
 from monitor.onboard.setup.config_files import CONFIG, chart_values, laptop_config, repeatable
-from monitor.onboard.setup.step import Commands, Step
+from monitor.onboard.setup.step import Commands, PlanStep
 from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
 from monitor.onboard.setup.target import CANARY_WORKFLOW, Pool, Target
 from monitor.records.standby_size import shortfall, smaller_standby
@@ -53,7 +53,7 @@ class Plan:
     """
 
     target: Target
-    steps: tuple[Step, ...]
+    steps: tuple[PlanStep, ...]
     config: str
     again: str
     notes: tuple[str, ...]

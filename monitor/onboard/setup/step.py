@@ -17,7 +17,7 @@ Block: TypeAlias = str | Commands
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class PlanStep:
     """One step.
 
     Attributes:

@@ -10,7 +10,7 @@ from typing import TypeAlias
 from monitor.model.errors import Conflict, Permanent, Transient, Unauthorised
 from monitor.model.text import duration, full_stop
 from monitor.model.trial import Assumption
-from monitor.onboard.trial.scratch import TIMEOUT, Group, Scratch
+from monitor.onboard.trial.scratch import TIMEOUT, Scratch, ScratchGroup
 
 FOLLOW_WITHIN = 60.0
 """Seconds in which jobs must follow a changed access list; with more, a healthy target looks stalled."""
@@ -61,7 +61,7 @@ class RoutingTrial:
             raise Transient(f"the canary workflow didn't queue a job for the temporary scale sets. {_BY_LABEL}")
         return run_id
 
-    async def _arrives(self, run_id: int, within: float, *groups: Group) -> float | None:
+    async def _arrives(self, run_id: int, within: float, *groups: ScratchGroup) -> float | None:
         """Return when the run's job was assigned in one of the groups; None if it wasn't in time."""
 
         async def times() -> list[float]:
@@ -80,7 +80,7 @@ class RoutingTrial:
             self._note(Assumption.RERUN, False, evidence)
             raise Transient("a test job could not be cancelled")
 
-    async def _first_job(self, opened: Group, closed: Group) -> bool:
+    async def _first_job(self, opened: ScratchGroup, closed: ScratchGroup) -> bool:
         """Return whether a job reaches the open group, and measure how long that takes."""
         self._progress("Sending a canary job to a scale set without runners.")
         run_id, began = await self._start(), self._clock.now()
@@ -96,7 +96,7 @@ class RoutingTrial:
         await self._discard(run_id)
         return True
 
-    async def _close(self, group: Group) -> tuple[int, float] | None:
+    async def _close(self, group: ScratchGroup) -> tuple[int, float] | None:
         """Close the only open group; return the first run that stays queued, and the seconds until it was started."""
         self._progress("Closing its group and waiting for GitHub to stop routing jobs to it.")
         began = self._clock.now()
@@ -115,7 +115,7 @@ class RoutingTrial:
         self._note(Assumption.JOBS_FOLLOW, False, evidence)
         return None
 
-    async def _moves(self, run_id: int, group: Group) -> float | None:
+    async def _moves(self, run_id: int, group: ScratchGroup) -> float | None:
         """Open a group; return the seconds until the queued job was assigned there, or None if it stayed queued."""
         began = self._clock.now()
         await self._scratch.set_list(group, canary=True)
@@ -124,7 +124,7 @@ class RoutingTrial:
             raise Transient(f"a queued test job ended with the result {conclusion}")
         return None if arrived is None else arrived - began
 
-    async def _open(self, group: Group, queued: int, closed_after: float) -> int | None:
+    async def _open(self, group: ScratchGroup, queued: int, closed_after: float) -> int | None:
         """Open the other group; return the run that its scale set then holds, or None if it gets none."""
         self._progress("Opening the second group and waiting for the queued job.")
         took, held = await self._moves(queued, group), queued
@@ -151,7 +151,7 @@ class RoutingTrial:
             evidence = f"{job} reached a group {duration(took)} after it opened."
             self._note(Assumption.QUEUED_JOBS_MOVE, took <= FOLLOW_WITHIN, evidence)
 
-    async def _capacity(self, full: Group, standby: Group) -> None:
+    async def _capacity(self, full: ScratchGroup, standby: ScratchGroup) -> None:
         """Queue a job behind a full scale set, and open the standby for it, as an overflow does."""
         self._progress("Sending another job to the full scale set, then opening the first group again.")
         run_id = await self._start()
@@ -174,7 +174,9 @@ class RoutingTrial:
                     self._note(Assumption.CAPACITY, None, "A second job reached neither scale set.")
         await self._discard(run_id)
 
-    async def _assigned_job_stays(self, run_id: int, source: Group, target: Group) -> tuple[Group, Group]:
+    async def _assigned_job_stays(
+        self, run_id: int, source: ScratchGroup, target: ScratchGroup
+    ) -> tuple[ScratchGroup, ScratchGroup]:
         """Close the group that holds a job, as a failover does; return its closed group and the open one."""
         self._progress(f"Closing the group of an assigned job and watching it for {duration(_STAYS_FOR)}.")
         began = self._clock.now()
@@ -195,7 +197,7 @@ class RoutingTrial:
         self._note(Assumption.ASSIGNED_JOBS_STAY, True, evidence)
         return source, target
 
-    async def _rerun(self, run_id: int, source: Group, target: Group) -> None:
+    async def _rerun(self, run_id: int, source: ScratchGroup, target: ScratchGroup) -> None:
         """Force-cancel and re-run a job that is stranded in the closed group."""
         self._progress("Force-cancelling and re-running the job.")
         try:

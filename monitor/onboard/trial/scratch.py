@@ -45,7 +45,7 @@ class ListRejected(Permanent):
 
 
 @dataclass(slots=True)
-class Group:
+class ScratchGroup:
     """A scratch runner group.
 
     Attributes:
@@ -85,7 +85,7 @@ class Scratch:
     ) -> None:
         self.client = client
         self.clock = clock
-        self.groups = (Group(f"{name}-a"), Group(f"{name}-b"))
+        self.groups = (ScratchGroup(f"{name}-a"), ScratchGroup(f"{name}-b"))
         self._name = name
         self._connection = access.name
         self._path = f"{access.url.path}/actions/runner-groups"
@@ -119,7 +119,7 @@ class Scratch:
 
     # Groups and scale sets.
 
-    def path(self, group: Group) -> str:
+    def path(self, group: ScratchGroup) -> str:
         """Return a group's path in the REST API."""
         return f"{self._path}/{group.id}"
 
@@ -142,18 +142,18 @@ class Scratch:
             await group.scale_set.create()
         await self._poll()  # GitHub learns their capacity from a poll
 
-    async def _find(self, group: Group) -> int:
+    async def _find(self, group: ScratchGroup) -> int:
         listed = await self.client.pages(self._path, "runner_groups", fresh=True, shape=GroupShape)
         group.id = next((each.id for each in listed if each.name == group.name), 0)
         return group.id
 
-    async def has_list(self, group: Group, *, canary: bool) -> bool:
+    async def has_list(self, group: ScratchGroup, *, canary: bool) -> bool:
         """Return whether a group's access list is the canary repository, or else empty."""
         path = f"{self.path(group)}/repositories"
         listed = await self.client.pages(path, "repositories", fresh=True, shape=RepositoryShape)
         return [entry.id for entry in listed] == [self._canary] * canary
 
-    async def set_list(self, group: Group, *, canary: bool) -> None:
+    async def set_list(self, group: ScratchGroup, *, canary: bool) -> None:
         """Open a group to the canary repository, or close it.
 
         Raises:
@@ -248,7 +248,7 @@ class Scratch:
             return await self._attempt(what, removal, attempts - 1)
         return []
 
-    async def _delete(self, group: Group) -> None:
+    async def _delete(self, group: ScratchGroup) -> None:
         # The response to its creation may have been lost.
         if group.id or await self._find(group):
             await self.client.write("DELETE", self.path(group), None)
