@@ -6,7 +6,7 @@ import pytest
 from support.e2e.rig import AWAY, HOME
 from support.harm.hours import with_recommended
 from support.harm.play import RigWithoutForecasts, compare
-from support.truth.judge import ActualEvents, contradictions
+from support.truth.judge import contradictions
 
 from monitor.demo.scenario import named
 from monitor.demo.scenario.schema import FleetPart
@@ -31,8 +31,8 @@ async def settled(folder: Path, sentinels=EVERY_REPOSITORY, **fleet) -> RigWitho
     return rig
 
 
-def untrue(rig: RigWithoutForecasts, causes: int = 1) -> list[str]:
-    return contradictions(rig.witness.said, ActualEvents(rig.log.waits(rig.pools), causes))
+async def untrue(rig: RigWithoutForecasts) -> list[str]:
+    return contradictions(await rig.reported(), rig.happened())
 
 
 def waits(rig: RigWithoutForecasts) -> list[float]:
@@ -48,7 +48,7 @@ async def test_headline_names_the_overflow_and_the_reason_of_the_pods(tmp_path: 
     status = await rig.run(5 * MINUTE)
     assert headline(status).title.startswith(f"linux failed over to {AWAY}")
     assert overview(status).pools[0].failed_over_from == [HOME]
-    assert untrue(rig) == []
+    assert await untrue(rig) == []
 
 
 async def test_full_pool_without_a_sentinel_has_an_unknown_queue(tmp_path: Path) -> None:
@@ -82,7 +82,7 @@ async def test_outage_of_several_pools_is_one_page(tmp_path: Path) -> None:
     rig = await settled(tmp_path, pools=["linux", "gpu"], policy={"mode": "propose"})
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(11 * MINUTE)
-    assert (len(status.records.incidents), len(rig.witness.said.pages)) == (1, 1)
+    assert (len(status.records.incidents), len(rig.witness.pages)) == (1, 1)
 
 
 @pytest.mark.full
@@ -94,14 +94,14 @@ async def test_job_on_a_shed_member_is_in_the_incident(tmp_path: Path) -> None:
     status = await rig.run(50 * MINUTE)
     assert waits(rig)[-1] < 10 * MINUTE
     assert max(incident.impact.longest_wait for incident in status.records.incidents) > 0.9 * waits(rig)[-1]
-    assert untrue(rig) == []
+    assert await untrue(rig) == []
 
 
 async def test_stranded_jobs_page_until_the_offered_command_has_re_run_them(tmp_path: Path) -> None:
     rig = await settled(tmp_path, jobs_every="10s")
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(6 * MINUTE)
-    [incident], [page] = status.records.incidents, rig.witness.said.pages
+    [incident], [page] = status.records.incidents, rig.witness.pages
     step = f"To re-run the stranded jobs: `arc-monitor stranded {HOME} --rescue`"
     assert (incident.next_step, headline(status).remedy, headline(status).attention) == (step, step, "now")
     [alert] = (one for one in alerts_of(status, {}, status.at) if one.labels["alertname"] == JOBS_STRANDED)
@@ -110,7 +110,7 @@ async def test_stranded_jobs_page_until_the_offered_command_has_re_run_them(tmp_
     await rig.store.submit(Request("r-1", Verb.STRANDED, "ann", rig.clock.now(), HOME, {"rescue": "true"}))
     status = await rig.run(3 * MINUTE)
     assert (status.records.of("linux").stranded, page.resolved_at <= status.at) == ([], True)
-    assert untrue(rig) == []
+    assert await untrue(rig) == []
     jobs = status.records.totals.get("linux", NO_SAMPLE) + status.records.slot["linux"]
     assert jobs.started_within(0.95) >= 300, "a re-run is timed from its first attempt"
 
@@ -121,7 +121,7 @@ async def test_jobs_that_still_wait_count_against_the_objective(tmp_path: Path) 
     [row] = overview(await rig.run(11 * MINUTE)).pools
     assert row.objective.achieved < 50
     assert row.queue_time == pytest.approx(11 * MINUTE, abs=MINUTE)
-    assert untrue(rig) == []
+    assert await untrue(rig) == []
 
 
 @pytest.mark.parametrize(("wait", "oldest", "p95"), [(100, 100, 120), (1320, 1320, 1320), (1320, 0, 3600)])
@@ -146,7 +146,7 @@ async def test_page_and_incident_survive_a_restart(tmp_path: Path) -> None:
     after = (await rig.run(10 * MINUTE)).records
     assert [incident.id for incident in after.incidents] == [incident.id for incident in before.incidents]
     assert [job.since for job in after.of("linux").stranded] == [job.since for job in before.of("linux").stranded]
-    assert [page.resolved_at > rig.clock.now() for page in rig.witness.said.pages] == [True]
+    assert [page.resolved_at > rig.clock.now() for page in rig.witness.pages] == [True]
 
 
 @pytest.mark.full

@@ -145,7 +145,7 @@ async def test_variable_that_may_not_go_back_pages_with_a_command_that_works(tmp
     await rig.run(400, lambda status: HOME in status.pools["linux"].fenced and not status.running)
     rig.world.faults.clear("runners_pending")
     shown = document(await rig.run(600))
-    assert [page for page in rig.witness.said.pages if page.resolved_at > rig.clock.now()]
+    assert [page for page in rig.witness.pages if page.resolved_at > rig.clock.now()]
     assert f"`arc-monitor switchover linux --to {HOME}`" in shown.headline.remedy
     await request(rig, "switchover", target="linux", to=HOME)
     assert open_clusters(rig.world, fleet.layout, fleet.pools) == {HOME}

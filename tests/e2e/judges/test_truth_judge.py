@@ -1,12 +1,13 @@
 """The judge of statements finds each kind of contradiction, and accepts what the job log supports."""
 
-import math
 from dataclasses import replace
 
 import pytest
 from msgspec import structs
 from support.harm.judge import Wait
-from support.truth.judge import ActualEvents, Page, QueueTimes, Reported, Statement, contradictions
+from support.truth.happened import ActualEvents, Fault
+from support.truth.judge import contradictions
+from support.truth.said import Page, QueueTimes, Reported, Statement
 
 from monitor.records.schema import ImpactDoc, IncidentDoc, OverviewDoc
 from monitor.status.schema import HeadlineDoc
@@ -67,5 +68,5 @@ def test_percentile_must_be_within_one_bucket() -> None:
 
 
 def test_healthy_headline_without_data_is_a_contradiction() -> None:
-    [found] = contradictions(said(), replace(HAPPENED, hidden=[(1500.0, math.inf)]))
+    [found] = contradictions(said(), replace(HAPPENED, faults=[Fault("api_unreachable", frozenset(), 1500.0)]))
     assert found.startswith("healthy without data")

@@ -35,7 +35,7 @@ WORLDS = {
 def with_recommended(scenario: Scenario) -> Scenario:
     """Return a scenario with the recommended settings, as far as it has none of its own."""
     fleet = msgspec.structs.replace(scenario.fleet, policy=_STANDBY["policy"] | scenario.fleet.policy)
-    return msgspec.structs.replace(scenario, fleet=fleet)
+    return msgspec.structs.replace(scenario, id=f"{scenario.id}+", fleet=fleet)
 
 
 def hour(seed: int, number: int) -> Scenario:

@@ -116,7 +116,7 @@ class JobLog:
         may_repeat: MayRepeat = lambda _: False,
     ) -> Totals:
         """Return the totals until now, of all ``pools`` or ``only`` one."""
-        jobs = [attempts for attempts in self._jobs() if only in {None, _pool(attempts[0], pools)}]
+        jobs = [attempts for attempts in self._jobs() if only in {None, pool_of(attempts[0], pools)}]
         waits, now = [_wait(attempts, pools) for attempts in jobs], self._world.now
         ran = [last for *_, last in jobs if last.started_at is not None and last.completed_at is not None]
         return Totals(
@@ -154,7 +154,7 @@ def _end_of_wait(attempts: list[Job]) -> float:
     return min(ends, default=math.inf)
 
 
-def _pool(job: Job, pools: Sequence[str]) -> str:
+def pool_of(job: Job, pools: Sequence[str]) -> str:
     """Return the pool that a job asks for, by label or by variable. One with other labels belongs to the first."""
     for pool in sorted(pools, key=len, reverse=True):
         if any(label.startswith(pool) for label in job.labels) or VARIABLE + variable_name(pool) in job.runs_on:
@@ -165,7 +165,7 @@ def _pool(job: Job, pools: Sequence[str]) -> str:
 def _wait(attempts: list[Job], pools: Sequence[str]) -> Wait:
     job = attempts[0]
     routable = not job.canary and "self-hosted" not in job.labels
-    return Wait(_pool(job, pools), job.queued_at, _end_of_wait(attempts), routable)
+    return Wait(pool_of(job, pools), job.queued_at, _end_of_wait(attempts), routable)
 
 
 def exempt_seconds(wait: Wait, exemptions: Sequence[Exemption], now: float) -> float:

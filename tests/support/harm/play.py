@@ -13,8 +13,11 @@ from support.e2e.rig import START
 from support.harm.exemptions import exemptions
 from support.harm.judge import JobLog, Totals, harm_by_pool, lingering
 from support.job_log.judge import RealJobs, judge_log
-from support.truth.judge import ActualEvents, contradictions
-from support.truth.witness import PAGERDUTY, Witness, hidden_periods
+from support.truth.happened import ActualEvents, Chronicle
+from support.truth.judge import contradictions
+from support.truth.recording import keep
+from support.truth.said import Reported
+from support.truth.witness import RECEIVERS, Witness, receivers
 
 from monitor.config.units import parse_duration
 from monitor.daemon.components import Seams
@@ -35,23 +38,33 @@ class LoggedRig(ScenarioRig):
 
     def __post_init__(self) -> None:
         self.witness = Witness(lambda: self.clock.now())  # noqa: PLW0108 - the clock does not exist yet
-        (self.folder / "pagerduty-key").write_text("planted0key")
         super().__post_init__()
         self.log = JobLog(self.world)
         self.real_jobs = RealJobs(self.world)
+        listed = self.document()["github"]["acme"].get("sentinel_repositories", ())
+        self._chronicle = Chronicle(self.world, self.settings.fleet, listed)
 
     def document(self) -> Mapping[str, object]:
-        return {"notify": {"pagerduty": {"key_file": "pagerduty-key", "url": PAGERDUTY}}, **super().document()}
+        return {**receivers(self.folder), **super().document()}
 
     def seams(self, proxy=None) -> Seams:
-        others, pagerduty = super().seams(proxy), DirectClient(PAGERDUTY, timeout=10.0, app=self.witness.pagerduty)
-        return Seams(others.kube, lambda url, *more: pagerduty if url == PAGERDUTY else others.http(url, *more))
+        others, witness = super().seams(proxy), DirectClient(RECEIVERS, timeout=10.0, app=self.witness.receive)
+        return Seams(others.kube, lambda url, *more: witness if url == RECEIVERS else others.http(url, *more))
 
     async def cycle(self) -> Status:
         status = await super().cycle()
         await self.daemon._components.notifier.settle()
         self.witness.see(status)
+        self._chronicle.look()
         return status
+
+    async def reported(self) -> Reported:
+        """Return everything that the daemon has reported until now."""
+        return await self.witness.said(self.store)
+
+    def happened(self, commands: int = 0) -> ActualEvents:
+        """Return what has happened until now, with the number of the operator's ``commands``."""
+        return self._chronicle.events(self.log.waits(list(self.settings.fleet.pools)), commands)
 
 
 class RigWithoutForecasts(LoggedRig):
@@ -87,17 +100,12 @@ async def compare_played(
     may_repeat = partial(_may_repeat, scenario.fleet.config.get("automation", {}))
     exempt = exemptions(fleet, scenario.events, START + parse_duration(scenario.settle))
     harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, may_repeat)
-    actual = happened(scenario, rig)
+    actual = rig.happened(commands=sum(event.does == "ask" for event in scenario.events))
     harm += lingering(_temporary_steps(rig.status), actual.waits, _healthy_since(scenario), rig.clock.now())
-    untrue = contradictions(rig.witness.said, actual) + await judge_log(rig, rig.real_jobs)
+    said = await rig.reported()
+    keep(scenario.id, said, actual)
+    untrue = contradictions(said, actual) + await judge_log(rig, rig.real_jobs)
     return Comparison(rig.log.totals(may_repeat=may_repeat), alone.totals(), harm, untrue)
-
-
-def happened(scenario: Scenario, rig: LoggedRig) -> ActualEvents:
-    """Return what happened in a scenario that was played."""
-    causes = sum(event.does in {"fault", "ask"} for event in scenario.events)
-    hidden = hidden_periods(scenario, START + parse_duration(scenario.settle))
-    return ActualEvents(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
 
 
 def _may_repeat(automation: Mapping[str, Sequence[str]], job: Job) -> bool:
