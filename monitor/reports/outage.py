@@ -1,13 +1,14 @@
 """Write the page of an incident in Markdown: its state, what is left to do, and its timeline."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from monitor.model.records import IncidentState, JobIncident
+from monitor.model.records import JobIncident
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
 from monitor.model.text import clock, date, day, duration, quoted
+from monitor.records.incident_text import state_name
 from monitor.records.overview import incident_doc
 from monitor.reports.report import NOTHING, code, left, names, prose, remarked
-from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals
+from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals, reruns
 
 _CAUSES = frozenset({IncidentEvent.BEGAN, IncidentEvent.CHANGED})
 _OF_JOBS = frozenset({IncidentEvent.WAITS, IncidentEvent.EASED})
@@ -47,13 +48,19 @@ def outage(
     found = _milestones(incident, history, switches, during, involved, (onset, over or now))
     causes = [entry for entry in own if entry.what in _CAUSES]
     parts = [
-        f"# {prose(causes[-1].sentence.partition('. ')[0] if causes else 'Incident')}",
+        f"# {prose(_cause_and_remedy(causes[-1])[0] if causes else 'Incident')}",
         _state(own, onset, over, affected, now),
         _to_do(causes[-1] if causes else own[-1], during, pools, over),
         "## Timeline (UTC)\n\n" + _table(ordered(found), onset),
         _switches(during),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
+
+
+def _cause_and_remedy(entry: HistoryEntry) -> tuple[str, str]:
+    """Return the two parts of an entry in which an older version stored the remedy after the cause."""
+    cause, _, remedy = entry.sentence.partition(". ")
+    return cause, remedy
 
 
 def _of_record(
@@ -63,9 +70,9 @@ def _of_record(
     pools: Mapping[str, PoolState],
     now: float,
 ) -> str:
-    """Return the page of an incident that affected jobs; its start and end are theirs."""
-    doc, end = incident_doc(jobs), jobs.affected_at if jobs.resolved else now
-    during = [one for one in switches if {*one.pools} & {*jobs.pools} and jobs.started_at <= one.created_at <= end]
+    """Return the page of an incident that affected jobs. It follows the incident until its cause is gone."""
+    doc, end = incident_doc(jobs), jobs.closed_at or now
+    during = [one for one in switches if _belongs_to(one, jobs)]
     # The entry of its end is written minutes after the last job was affected.
     entries = [entry for entry in history if entry.incident != jobs.id or entry.what in _CAUSES]
     found = [
@@ -75,20 +82,15 @@ def _of_record(
             for one in _milestones(jobs.id, entries, switches, during, jobs.pools, (jobs.started_at, end))
             if one.stage is not Stage.ONSET and one.at >= jobs.started_at
         ),
+        *_endings(jobs),
     ]
-    if jobs.resolved:
-        found.append(Milestone(end, Stage.RECOVERY, "Last affected job started or finished"))
-    state = (
-        _resolved(jobs.started_at, end)
-        if jobs.resolved
-        else f"**{_STATES[jobs.state]}** as of {clock(jobs.updated_at)}. Started {date(jobs.started_at)}."
-    )
     to_do = [*([remarked(jobs.next_step)] if jobs.next_step else []), *_left_by(during, pools)]
     parts = [
         f"# {prose(doc.title)}",
-        f"{state} Pools: {_pools(doc.pools)}.",
+        f"{_state_of_record(jobs)} Pools: {_pools(doc.pools)}.",
         f"**Impact:** {prose(doc.impact.sentence)}",
-        f"**Cause:** {prose(doc.cause_title)}. {prose(doc.cause)}",
+        f"**Cause:** {prose(doc.cause or doc.cause_title)}",
+        f"**Response:** {prose(doc.response)}" if doc.response else "",
         _list_to_do(to_do),
         "## Timeline (UTC)\n\n" + _table(ordered(found), jobs.started_at),
         _switches(during),
@@ -96,11 +98,26 @@ def _of_record(
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
-_STATES = {
-    IncidentState.ONGOING: "Ongoing",
-    IncidentState.UNKNOWN: "Recovery not confirmed",
-    IncidentState.RECOVERING: "Recovering",
-}
+def _belongs_to(switch: Intent, incident: JobIncident) -> bool:
+    """Return whether a switch began during an incident. The record names only its first switches."""
+    while_affected = incident.started_at <= switch.created_at <= incident.affected_at
+    return switch.id in incident.switches or (while_affected and bool({*switch.pools} & {*incident.pools}))
+
+
+def _endings(incident: JobIncident) -> Iterator[Milestone]:
+    if not incident.jobs_wait:
+        yield Milestone(incident.affected_at, Stage.RECOVERY, "Last affected job started or finished")
+    if incident.cause_gone_at is not None:
+        yield Milestone(incident.cause_gone_at, Stage.END, "The cause is gone")
+
+
+def _state_of_record(incident: JobIncident) -> str:
+    if incident.closed:
+        return _resolved(incident.started_at, incident.affected_at)
+    state = f"**{state_name(incident)}** as of {clock(incident.updated_at)}. Started {date(incident.started_at)}."
+    if incident.mitigated:
+        return f"{state} Jobs were affected for {duration(incident.affected_at - incident.started_at)}."
+    return state
 
 
 def _milestones(
@@ -112,7 +129,7 @@ def _milestones(
     period: tuple[float, float],
 ) -> list[Milestone]:
     between = [entry for entry in history if period[0] <= entry.at <= period[1]]
-    found = [*of_incident(incident, history), *proposals(between, pools)]
+    found = [*of_incident(incident, history), *proposals(between, pools), *reruns(between, pools)]
     for number, switch in enumerate(during):
         found += of_switch(switch, [*during[number + 1 :], *(one for one in switches if one not in during)], history)
     return found
@@ -154,7 +171,7 @@ def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools:
 def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, PoolState], over: float | None) -> str:
     """Return what is left to do after the switches; while none has helped, the way out as it was reported last."""
     lines = _left_by(during, pools)
-    remedy = newest.sentence.partition(". ")[2]
+    remedy = _cause_and_remedy(newest)[1]
     if remedy and over is None and not lines:
         lines.insert(0, f"Suggested at {clock(newest.at)}: {remarked(remedy)}")
     if not lines and over is None:

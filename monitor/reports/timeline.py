@@ -17,6 +17,7 @@ from monitor.replay import ReplayedCycle, replay_frames
 from monitor.status.pools import pool_flow_doc
 
 _PROPOSED = "decided propose"
+_RERUN = "rescue begun"
 
 
 class Stage(StrEnum):
@@ -27,6 +28,7 @@ class Stage(StrEnum):
     UPDATE = "Update"
     DECISION = "Decision"
     SWITCH = "Switch"
+    RERUN = "Re-run"
     RECOVERY = "Recovery"
     REPAIR = "Repair"
     RETURN = "Failback"
@@ -141,6 +143,13 @@ def proposals(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterat
     for at, (first, *others) in at_once.items():
         also = f" Also proposed for {name_list([entry.pool for entry in others])}." if others else ""
         yield Milestone(at, Stage.DECISION, f"{first.sentence}{also}")
+
+
+def reruns(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterator[Milestone]:
+    """Yield the re-runs that the daemon began for these pools, by itself or on request."""
+    for entry in history:
+        if entry.what == _RERUN and concerns(entry, pools):
+            yield Milestone(entry.at, Stage.RERUN, entry.sentence)
 
 
 def ordered(found: Iterable[Milestone]) -> list[Milestone]:
