@@ -20,7 +20,6 @@ from monitor.model.losses import LossCounts, count_losses
 from monitor.model.records import (
     DELAYED_AFTER,
     KEPT_DAYS,
-    Cause,
     Impact,
     IncidentState,
     JobIncident,
@@ -32,7 +31,7 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, SwitchKind, incident_id
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
-from monitor.records.causes import SYMPTOMS, Harm, harm_of
+from monitor.records.causes import JOBS_FAIL, SYMPTOMS, Harm, harm_of
 from monitor.records.jobs import BEHIND, open_clusters
 from monitor.records.mitigation import with_present_cause
 from monitor.records.sampling import Step
@@ -204,8 +203,8 @@ class IncidentTracker:
         names = {member.name for member in members}
         seen.reruns.update(owed.run.key for owed in status.owed if owed.run.queued and names & {*owed.run.members})
         lost = before.lost
-        for member in (member for harm in harms for member in harm.members):
-            lost = add_known(lost, step.failed.get(member.name))
+        for harm in harms:
+            lost = add_known(lost, _failed_by_cause(harm, step))
         counts = zip_longest(before.runners_lost, _runners_lost(members, incident.started_at, status), fillvalue=0)
         runners_lost = tuple(map(max, counts))
         if without_runner := max(cut_off, sum(runners_lost)):
@@ -249,20 +248,19 @@ def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> Jo
         state=IncidentState.ONGOING,
         affected_at=status.at,
         clusters=_with(incident.clusters, clusters),
-        cause=incident.cause if only_backlog else _newer_cause(incident, worst.cause),
+        cause=incident.cause if only_backlog or not worst.cause.code else worst.cause,
         next_step=next_step(status, harms),
         cause_remains=False,
     )
 
 
-def _newer_cause(incident: JobIncident, cause: Cause) -> Cause:
-    if not cause.code:
-        return incident.cause
-    # The sentence of one pool counts its pods and jobs. The record keeps the one of the peak, not of the last job.
-    past_peak = incident.impact.queued < incident.impact.delayed
-    if cause.code == incident.cause.code and past_peak and not cause.wide:
-        return replace(incident.cause, seen_at=cause.seen_at)
-    return cause
+def _failed_by_cause(harm: Harm, step: Step) -> int | None:
+    """Return how many jobs a pool's problem made fail in one cycle; None if its failures are not counted."""
+    counts = [step.failed[member.name] for member in harm.members if member.name in step.failed]
+    if not counts:
+        return None
+    # While jobs only wait, those that do run still fail for reasons of their own, such as a broken commit.
+    return sum(counts) if harm.cause.code == JOBS_FAIL else 0
 
 
 def _with_switches(incident: JobIncident, pools: set[str], status: Status) -> JobIncident:

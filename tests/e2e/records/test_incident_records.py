@@ -10,6 +10,8 @@ from support.records.rigs import MINUTE, RecordingRig
 
 from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
+from monitor.reports.outage import outage
+from monitor.sim.traffic import PlannedJob, queue_run
 from monitor.status.build import document, packed
 from monitor.system.http import HttpClient
 from monitor.terminal.status import overview
@@ -19,6 +21,7 @@ from monitor.web.publisher import Publisher
 pytestmark = pytest.mark.anyio
 OBSERVE = {"defaults": {"mode": "observe"}}
 POLL = 30.0
+REPOSITORIES = ("web", "api", "worker")
 
 
 async def get(rig, path):
@@ -80,6 +83,53 @@ async def test_an_outage_is_dated_and_measured_by_its_jobs_everywhere(tmp_path):
         assert (sum(one["jobs"] for one in points), max(one["queued"] or 0 for one in points)) == (8, 8)
     refused = {"series?pool=x": 404, "series?pool=linux&range=x": 400, "report?since=x": 400, "incidents/x": 404}
     assert {path: (await get(rig, f"/api/v1/{path}")).status for path in refused} == refused
+
+
+async def report_of(rig, incident):
+    history, switches = await rig.store.history(limit=1000), await rig.store.intents(since=incident.started_at)
+    return outage(incident.id, history, switches, await rig.store.pools(), rig.clock.now(), rig.incidents)
+
+
+async def test_mitigated_incident_follows_failover_reruns_and_lost_jobs_until_its_cause_is_gone(tmp_path):
+    policy = {"defaults": {"mode": "auto", "overflow": "on-load", "rescue": "auto"}}
+    rig = RecordingRig(tmp_path, pools=("linux", "gpu"), sentinels=REPOSITORIES, interval=40, changes=policy)
+    await rig.run(4 * MINUTE)
+    rig.world.faults.start("region_dark", cluster=HOME)
+    await rig.run(13 * MINUTE)
+    made = document(rig.status)
+    [incident], [failover] = made.overview.mitigated, [one for one in made.switches if one.kind == "failover"]
+    assert (made.overview.incidents, incident.state, incident.mitigated) == ([], "resolved", True)
+    assert (incident.code, failover.id in incident.switches) == ("RegionDark", True)
+    assert incident.impact.jobs_lost == rig.world.counts()[HOME].conclusions["failure"]
+    assert incident.impact.reruns == rig.world.counts()[HOME].conclusions["cancelled"]
+    report = await report_of(rig, incident)
+    for words in ("**Mitigated**", failover.id, f"Failed over to {AWAY}. Re-ran", "| Re-run |", "jobs lost"):
+        assert words in report
+    assert "won't trigger" not in report
+
+    rig.world.faults.clear_all()
+    await rig.run(2.5 * MINUTE)
+    [incident] = document(rig.status).overview.mitigated
+    assert incident.cause == "Earlier problem: Cluster is down."
+    assert f"switchover --back {failover.id}" in incident.next_step
+    await rig.run(10 * MINUTE, lambda status: status.records.incidents[0].closed)
+    report = await report_of(rig, incident)
+    assert ("**Resolved.**" in report, "The cause is gone" in report) == (True, True)
+
+
+async def test_failures_of_a_broken_commit_are_not_lost_in_an_unrelated_incident(tmp_path):
+    clusters = {name: {"region": name, "context": name, "listener_metrics": True} for name in (HOME, AWAY)}
+    rig = RecordingRig(tmp_path, interval=0, changes={**OBSERVE, "clusters": clusters})
+    await rig.run(2 * MINUTE)
+    github = rig.world.github
+    queue_run(github, github.repository("web"), "linux", [PlannedJob(6 * MINUTE, "failure")] * 3)
+    await rig.run(MINUTE)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    rig.queue(8, 30.0)
+    await rig.run(7 * MINUTE)
+    [incident] = rig.incidents
+    assert rig.world.counts()[HOME].conclusions["failure"] == 3
+    assert (incident.impact.delayed, incident.impact.lost) == (8, 0)
 
 
 async def test_an_incident_stays_open_while_nothing_can_be_read_and_across_a_restart(tmp_path):
