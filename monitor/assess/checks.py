@@ -428,7 +428,7 @@ def drift(view: View, cluster: ClusterView) -> tuple[Check, ...]:
         _all("failed runners", "no failed runners", map(_failed, members), cluster.at),
         _all("zombies", "no runners are idle while jobs are assigned", map(_zombies, members), cluster.at),
         _all("runner group", "every runner group exists", map(_group, members), reported),
-        _all("repositories", "every gate can be opened", map(_repositories, members), reported),
+        _all("repositories", "repositories can be given access", map(_repositories, members), reported),
         _all("credential", "no listener authentication errors", map(_credential, members), cluster.at),
         _versions(view, cluster, members),
     )

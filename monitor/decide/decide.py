@@ -82,6 +82,8 @@ def _decide_pool(
     *,
     assumed: bool,
 ) -> Decision:
+    if not pool.can_fail_over:
+        return _without_switch(pool, assessment, now)
     state = situation.pools.get(pool.name) or PoolState(pool.name, 0, ())
     failed = _failed_members(pool, state, assessment)
     load = PoolLoad(fleet, pool, state, assessment, situation, now)
@@ -293,7 +295,8 @@ def _without_switch(pool: Pool, assessment: Assessment, now: float) -> Decision:
     if not ranked or ranked[0].reaction is Reaction.NONE:
         return Decision(pool.name, DecisionKind.NONE, "Steady", "Nothing to do.", now)
     finding = ranked[0]
-    kind = DecisionKind.HOLD if finding.reaction is Reaction.HOLD else DecisionKind.ALERT
+    holds = finding.reaction is Reaction.HOLD and pool.can_fail_over
+    kind = DecisionKind.HOLD if holds else DecisionKind.ALERT
     return Decision(
         pool.name, kind, finding.code, finding.sentence, now, evidence=finding.evidence, hints=finding.hints
     )

@@ -182,6 +182,8 @@ def severity_of(finding: Finding, status: Status) -> Severity:
     A fault is only a ticket while arc-monitor moves the jobs; before it is confirmed, also if people can repair it in
     place, or if arc-monitor is about to move them. A switch that is blocked or does not end well has a page of its own.
     """
+    if _stops_a_pool_without_failover(finding, status):
+        return finding.severity
     if finding.severity is Severity.PAGE and moved_to(finding, status.running):
         return Severity.TICKET
     verdict = status.assessment.verdicts.get(finding.subject)
@@ -191,6 +193,14 @@ def severity_of(finding: Finding, status: Status) -> Severity:
         return finding.severity
     handled = finding.code in REPAIRABLE or _moves_by_itself(finding, status.decisions.values())
     return Severity.TICKET if handled else Severity.PAGE
+
+
+def _stops_a_pool_without_failover(finding: Finding, status: Status) -> bool:
+    """Return whether a cluster's outage hits a pool that stays there, even if the cluster's other pools move."""
+    if finding.subject.kind is not SubjectKind.CLUSTER or not finding.reaction.switches:
+        return False
+    members = status.fleet.members_of(finding.subject.name)
+    return any(not status.fleet.pools[member.pool].can_fail_over for member in members)
 
 
 def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:

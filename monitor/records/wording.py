@@ -54,6 +54,11 @@ def health_name(health: str) -> str:
     return _HEALTH.get(health, health)
 
 
+def state_name(state: str) -> str:
+    """Return the display name of a ``Service``, which is the same on every screen."""
+    return "no data" if state == "unknown" else state
+
+
 def hidden_repositories(source: str) -> str:
     """Return the caveat for a switch away from ``source`` that may have missed repositories."""
     return (

@@ -308,6 +308,9 @@ def _lost(fleet: Fleet, failure: Imagined) -> frozenset[str]:
 def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeover | None:
     """Return the answer if no switch can or needs to happen, or if its conditions are not known; else None."""
     fleet, assessment = present.fleet, present.assessment
+    if not pool.can_fail_over:
+        what = f"{pool.name} jobs stay queued until it is back"
+        return Takeover(_failure(fleet, pool, pool.members[0].cluster).name, TakeoverOutcome.ALONE, what)
     if pool.policy.serve is Serve.ALL:
         return _active_active_takeover(present, pool, state)
     serving = next(member.cluster for member in pool.members if member.cluster in state.active)
@@ -383,7 +386,7 @@ def _alone(pool: Pool, failure: Imagined, others: list[str]) -> Takeover:
         remedy = f"To allow failover, set eligible: true for {listed(others)}."
     else:
         what = f"{pool.name} has no standby to fail over to"
-        remedy = "To allow failover, add a second cluster to the pool."
+        remedy = "To allow failover, add a cluster in another region to the pool."
     return Takeover(failure.name, TakeoverOutcome.ALONE, what, remedy=remedy)
 
 

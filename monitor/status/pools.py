@@ -313,6 +313,7 @@ def pool_doc(status: Status, pool: Pool, capacity: Capacity) -> PoolDoc:
         takeover=takeover_doc(status.takeovers.get(pool.name)),
         flow=pool_flow_doc(status.assessment, pool, status.records.of(pool.name)),
         relief=decision_doc(decision.relief) if decision and decision.relief else None,
+        can_fail_over=pool.can_fail_over,
     )
 
 

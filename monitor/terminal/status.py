@@ -44,6 +44,9 @@ _FEW = 3
 _OTHER_FINDINGS = 3
 """Findings of a pool that are shown in addition to the one behind its decision."""
 
+_FAILOVER_COLUMNS = frozenset({"Role", "Desired", "Actual", "Ready"})
+"""Columns of the long table that a pool with one cluster doesn't have."""
+
 _STYLES = {
     "healthy": "green",
     "degraded": "yellow",
@@ -142,7 +145,16 @@ class _Screen:
             return Text("No pools are configured.")
         # A larger fleet fits on one screen if only pools that need a look have a second line.
         jobs = [_jobs(pool) if len(document.pools) <= _FEW or _urgency(pool) < _HEALTHY else "" for pool in pools]
-        return _Pools([_summary(pool, self._rows.get(pool.name), document) for pool in pools], jobs)
+        rows = [_summary(pool, self._rows.get(pool.name), document) for pool in pools]
+        if _can_fail_over(document):
+            return _Pools(("Pool", "State", "Active cluster", "Standby", "Queued", "Status"), rows, jobs)
+        rows = [(name, state, cluster, *rest) for name, state, cluster, _standby, *rest in rows]
+        return _Pools(("Pool", "State", "Cluster", "Queued", "Status"), rows, jobs)
+
+
+def _can_fail_over(document: StatusDocument) -> bool:
+    """Return whether any pool can fail over. If none can, there are no columns and lines about it."""
+    return any(pool.can_fail_over for pool in document.pools)
 
 
 def _unwrapped(text: Text) -> Text:
@@ -216,12 +228,13 @@ def _headline(document: StatusDocument, stale: str) -> list[RenderableType]:
 class _Pools:
     """One line for each pool, with its jobs beneath, and also what happens in it if the terminal is too narrow."""
 
-    def __init__(self, rows: Sequence[Sequence[Text]], jobs: Sequence[str]) -> None:
+    def __init__(self, columns: Sequence[str], rows: Sequence[Sequence[Text]], jobs: Sequence[str]) -> None:
+        self._columns = columns
         self._rows = rows
         self._jobs = ("", *jobs)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        head = [Text(name, style="dim") for name in ("Pool", "State", "Active cluster", "Standby", "Queued", "Status")]
+        head = [Text(name, style="dim") for name in self._columns]
         rows = [head, *self._rows]
         widths = [max(cell.cell_len for cell in column) for column in zip(*rows, strict=True)]
         whole = sum(widths) + len(GAP) * (len(widths) - 1)
@@ -264,11 +277,14 @@ def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) ->
         )
     queued = f"{row.queued}, {span(row.oldest)}" if row.queued and row.oldest else str(row.queued)
     active = _open_in(pool) if any(member.differs for member in pool.members) else _cell(name_list(row.active) or "?")
+    standby = _word(row.standby)
+    if not pool.can_fail_over:
+        active, standby = _cell(pool.members[0].cluster), Text("-")
     return (
         _cell(pool.name),
         _word(row.state),
         active.append(" (failed over)" if row.failed_over_from else "", style="yellow"),
-        _word(row.standby),
+        standby,
         _word("unknown") if row.queued is None else Text(queued),
         _now(pool, document),
     )
@@ -302,7 +318,7 @@ def _forecasts(document: StatusDocument) -> Iterator[Text]:
     """Return what happens if a region fails now, once for all pools with the same answer, the worst first."""
     groups: dict[str, list[PoolDoc]] = {}
     for pool in document.pools:
-        if found := pool.takeover:
+        if pool.can_fail_over and (found := pool.takeover):
             groups.setdefault(found.sentence.removesuffix(found.remedy), []).append(pool)
     for answer, pools in sorted(groups.items(), key=lambda group: _lost(group[1][0]), reverse=True)[:_FORECASTS]:
         remedies = {pool.takeover.remedy for pool in pools if pool.takeover}
@@ -387,24 +403,27 @@ def _packed(facts: Sequence[Text], width: int) -> Iterator[Text]:
 
 
 def _pool(pool: PoolDoc, now: float) -> _Members:
-    columns = ("Cluster", "Role", "Health", "Desired", "Actual", "Ready", "Signals", "Queue", "Last job")
-    facts = f"{pool.organization}, {policy_name(pool.mode, pool.serve)}"
+    facts = f"{pool.organization}, {policy_name(pool.mode, pool.serve)}" if pool.can_fail_over else pool.organization
     title = Text.assemble((f"Pool {plain(pool.name)}", "bold"), (f"  {plain(facts)}", "dim"))
-    rows = [
-        (
-            _cell(member.cluster),
-            _cell(role_name(shown_role(member))),
-            _health(member.verdict),
-            _cell("? not set" if member.wanted is None else gate_name(member.wanted)),
-            _gate(member),
-            _ready(member),
-            _signals(member.verdict),
-            _cell(_queue(member, now)),
-            _cell("? unknown" if member.last_job_at is None else span_ago(now - member.last_job_at)),
-        )
-        for member in pool.members
-    ]
-    return _Members(title, _jobs(pool), columns, rows)
+    rows = [_member_cells(member, now) for member in pool.members]
+    columns = [name for name in rows[0] if pool.can_fail_over or name not in _FAILOVER_COLUMNS]
+    return _Members(title, _jobs(pool), columns, [[row[name] for name in columns] for row in rows])
+
+
+def _member_cells(member: MemberDoc, now: float) -> dict[str, Text]:
+    """Return a member's cells by column."""
+    return {
+        "Cluster": _cell(member.cluster),
+        "State": _word(member.state),
+        "Role": _cell(role_name(shown_role(member))),
+        "Health": _health(member.verdict),
+        "Desired": _cell("? not set" if member.wanted is None else gate_name(member.wanted)),
+        "Actual": _gate(member),
+        "Ready": _ready(member),
+        "Signals": _signals(member.verdict),
+        "Queue": _cell(_queue(member, now)),
+        "Last job": _cell("? unknown" if member.last_job_at is None else span_ago(now - member.last_job_at)),
+    }
 
 
 def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
@@ -425,7 +444,7 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
             text = f" {name}: {done}/{len(switch.steps)} steps done. Started {by} at {clock(switch.created_at)}."
             lines.append(Text(plain(text), style="bold blue"))
     lines.append(Text(plain(f" Next: {timed_outlook(pool.outlook.sentence, pool.outlook.at, document.at)}")))
-    if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
+    if pool.can_fail_over and pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
         lines.append(Text(plain(f" {pool.takeover.sentence}"), style="bold" if pool.takeover.outcome == "none" else ""))
     if decision is not None:
         lines += [Text(plain(f"  Blocked by {block.code}: {block.sentence}")) for block in decision.blocks]
@@ -483,10 +502,12 @@ def _footer(document: StatusDocument, *, brief: bool = False) -> list[Renderable
         ]
     github = ", ".join(f"{item.name} {health_name(item.verdict.health)}" for item in document.github) or "none"
     observer = health_name(document.observer.verdict.health)
-    quiet = document.observer.quiet_until
+    failover = _can_fail_over(document)
+    quiet = document.observer.quiet_until if failover else None
     role = "leader" if document.leader else "follower"
+    pauses = f"Paused: {'; '.join(paused) or 'no'} | " if failover or paused else ""
     lines = [
-        f"Paused: {'; '.join(paused) or 'no'} | Daemon: {observer} | GitHub: {github}",
+        f"{pauses}Daemon: {observer} | GitHub: {github}",
         f"Updated {clock(document.at)} ({role})",
     ]
     if brief:
@@ -507,7 +528,7 @@ def _footer(document: StatusDocument, *, brief: bool = False) -> list[Renderable
         lines.append(f"The new configuration was rejected: {document.observer.config_refused}")
     if document.observer.config_differs:
         lines.append(f"The replicas' configurations differ: {name_list(document.observer.config_differs)}")
-    return [*(Text(plain(line)) for line in lines), *([] if brief else [Text(LEGEND, style="dim")])]
+    return [*(Text(plain(line)) for line in lines), *([Text(LEGEND, style="dim")] if failover and not brief else [])]
 
 
 def _line(cells: Sequence[Text], widths: Sequence[int]) -> Text:

@@ -18,6 +18,8 @@ from monitor.status.schema import (
 from monitor.system.terminal import Line, clock
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
+STATE_STYLES = {"down": "bold red", "stalled": "bold red", "slow": "yellow", "full": "yellow", "unknown": "magenta"}
+"""The service states in which jobs are, or may be, late."""
 QUIET = "dim"
 HEAD = "bold"
 _MARKS = {True: ("ok", "green"), False: ("NO", "bold red"), None: (" ?", "magenta")}
@@ -64,13 +66,16 @@ def remedies(pools: Iterable[PoolDoc], overall: str = "") -> Iterator[Line]:
         yield Line(found.pop() if len(found) == 1 else overall, style=HEAD)
 
 
-def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: bool = False) -> Iterator[Line]:
+def why(
+    verdict: VerdictDoc, now: float, above: Collection[str] = (), *, failover: bool, brief: bool = False
+) -> Iterator[Line]:
     """Return a pending change of the verdict, the findings with their evidence, and the causes ruled out.
 
     Args:
         verdict: of the subject.
         now: the document's time.
         above: codes that are on the page already, and are only named.
+        failover: whether the subject has a pool that can fail over, so that a finding's effect on that matters.
         brief: shorten findings that the chosen one outranks to a line each.
     """
     if verdict.run is not None:
@@ -87,7 +92,7 @@ def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: 
         elif brief and not chosen:
             yield Line(finding.sentence, indent=2, lead=f"Also {finding.code}: ", lead_style=QUIET)
         else:
-            yield from _finding(finding, now, chosen=chosen, outranked=verdict.outranked)
+            yield from _finding(finding, now, chosen=chosen, outranked=verdict.outranked, failover=failover)
 
 
 def unknown(verdict: VerdictDoc) -> Iterator[Line]:
@@ -108,12 +113,15 @@ def signals(verdict: VerdictDoc, now: float) -> Iterator[Line]:
         yield Line(text, indent=2, lead=f"{when:<{_AGE}}", style=style, lead_style=QUIET)
 
 
-def _finding(finding: FindingDoc, now: float, *, chosen: bool, outranked: Sequence[str]) -> Iterator[Line]:
+def _finding(
+    finding: FindingDoc, now: float, *, chosen: bool, outranked: Sequence[str], failover: bool
+) -> Iterator[Line]:
     yield from head(f"{'Cause' if chosen else 'Also detected'}: {finding.code}")
     yield Line(finding.sentence, indent=2)
     since = "" if finding.since is None else f" since {clock(finding.since)} ({ago(finding.since, now)})"
     severity = _SEVERITIES.get(finding.severity, finding.severity)
-    yield Line(f"{severity}{since}; {_REACTIONS.get(finding.reaction, finding.reaction)}", indent=2, style=QUIET)
+    reaction = f"; {_REACTIONS.get(finding.reaction, finding.reaction)}" if failover else ""
+    yield Line(f"{severity}{since}{reaction}", indent=2, style=QUIET)
     for item in finding.evidence:
         text = f"{item.path}, {ago(item.at, now)}: {item.text}"
         yield Line(text, indent=2, lead=f"{clock(item.at)}  ", lead_style=QUIET)
@@ -140,6 +148,9 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
 
     Sentences in ``printed`` are on the page already and not repeated.
     """
+    if not pool.can_fail_over:
+        yield from _without_failover(pool, now, printed)
+        return
     yield from head(f"Decision for {pool.name} ({policy_name(pool.mode, pool.serve)})")
     if pool.decision is None:
         yield Line("None yet. Waiting for the first cycle.", indent=2)
@@ -161,9 +172,18 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
     yield from _drill(pool.drill, now)
 
 
+def _without_failover(pool: PoolDoc, now: float, printed: Collection[str]) -> Iterator[Line]:
+    """Return what comes next for a pool with one cluster, after any problem of GitHub or the daemon that affects it."""
+    yield Line()
+    if pool.decision is not None and pool.decision.kind != "none" and pool.decision.sentence not in printed:
+        yield Line(pool.decision.sentence, indent=2, lead=f"{pool.decision.code}: ")
+        yield from hints(pool.decision.hints)
+    yield from _next(pool.outlook, now)
+
+
 def in_brief(pools: Sequence[PoolDoc], now: float, printed: Collection[str] = ()) -> Iterator[Line]:
     """Return the decisions for pools and what comes next, in two lines each; pools without one are left out."""
-    pending = [pool for pool in pools if pool.decision is not None and pool.decision.kind != "none"]
+    pending = [pool for pool in pools if pool.can_fail_over and pool.decision and pool.decision.kind != "none"]
     if pending:
         yield from head("Decisions")
     for pool in pending:

@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 import { badge, card, empty, fold, heading, quiet, withCode } from "./parts.js";
 import { switchEntry } from "./switches.js";
 import { stamp } from "./time.js";
-import { HEALTH, OUTCOME, SWITCH, capital, listed, term } from "./words.js";
+import { HEALTH, OUTCOME, SWITCH, canFailOver, capital, listed, term } from "./words.js";
 
 const SHOWN = 20;
 const SAME_EVENT_WITHIN = 15;
@@ -27,9 +27,10 @@ export function activity(status) {
   const switches = allSwitches(status);
   const events = merged(status.history, new Set(switches.map((item) => item.id)));
   const shown = events.slice(0, SHOWN);
+  const switching = switches.length > 0 || canFailOver(status);
   return [
-    heading("Activity", "Recent switches and events, newest first."),
-    card("Switches", null, switches.length ? switches.map(switchEntry) : empty("No recent switches.")),
+    heading("Activity", `Recent ${switching ? "switches and " : ""}events, newest first.`),
+    switching ? card("Switches", null, switches.length ? switches.map(switchEntry) : empty("No recent switches.")) : null,
     card("Events", null, shown.length ? eventList("Events", shown) : empty("No recent events."),
       shown.length < status.history.length ? fold("log", `Full log (${status.history.length})`, () =>
         eventList("Full log", status.history.map((item) => ({ ...item, pools: [item.pool] })), true), { class: "entry" }) : null),

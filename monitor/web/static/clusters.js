@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 import { checks, findings, health, signals } from "./evidence.js";
 import { badge, card, dashboard, facts, fold, heading, poolLink, quiet, state, table } from "./parts.js";
 import { stamp, when } from "./time.js";
-import { HEALTH, ROLE, SERVICE, capital, count, listed, rank, shownRole, term } from "./words.js";
+import { HEALTH, ROLE, SERVICE, canFailOver, capital, count, listed, rank, shownRole, term } from "./words.js";
 
 const ROWS = 200;
 
@@ -44,7 +44,10 @@ function cluster(status, item, shown, members) {
   const unhealthy = members.filter((member) => ["failed", "degraded"].includes(member.verdict.health));
   const problem = item.verdict.findings[0]?.sentence ?? (unhealthy.length ? `Affects ${listed(unhealthy.map((member) => member.pool), 3)}` : "");
   const note = [quiet(item.region), drifted.length ? [" ", badge([`Drift: ${listed(drifted, 3)}`, "warn"])] : null, problem ? h("span", { class: "cause" }, problem) : null];
-  return entry(`cluster/${item.name}`, term(HEALTH, shown), item.name, note, `Open for ${item.serves.length} of ${count(members.length, "pool")}`, () => [
+  const failover = canFailOver(status);
+  const pools = `${failover ? `Open for ${item.serves.length} of ` : ""}${count(members.length, "pool")}`;
+  const role = (cell) => (failover ? [cell] : []);
+  return entry(`cluster/${item.name}`, term(HEALTH, shown), item.name, note, pools, () => [
     findings(item.verdict),
     facts([
       ["Last polled", when(item.observed_at, "Never")],
@@ -53,8 +56,8 @@ function cluster(status, item, shown, members) {
       status.grafana_url && ["Dashboard", dashboard(status, "cluster", item.name)],
       ...unreadable(item.gaps),
     ]),
-    table(`Pools in ${item.name}`, ["Pool", "Role", "State"], members.slice(0, ROWS).map((member) =>
-      [poolLink(member.pool), term(ROLE, shownRole(member))[0], state(term(SERVICE, member.state))])),
+    table(`Pools in ${item.name}`, ["Pool", ...role("Role"), "State"], members.slice(0, ROWS).map((member) =>
+      [poolLink(member.pool), ...role(term(ROLE, shownRole(member))[0]), state(term(SERVICE, member.state))])),
     item.scale_sets ? table(`Scale sets in ${item.name}`, ["Scale set", "ID", "Runner group", "Phase", "ARC"], item.scale_sets.slice(0, ROWS).map((each) =>
       [each.scale_set, each.id, each.group || "Default", each.phase || null, each.version || null])) : null,
     checks("Installation checks", item.drift),
@@ -113,7 +116,7 @@ function daemon(status) {
       facts([
         ["Started", stamp(observer.started_at)],
         ["Configuration loaded", stamp(observer.config_at || observer.started_at)],
-        observer.quiet_until && ["Automatic failover", "On hold after startup. Resumes ", when(observer.quiet_until), "."],
+        observer.quiet_until && canFailOver(status) && ["Automatic failover", "On hold after startup. Resumes ", when(observer.quiet_until), "."],
         ...unreadable(observer.gaps),
       ]),
       table("Polls", ["Target", "Polls", "Failed", "Skipped", "Last success", "Duration", "Delay"], polls.map((item) =>

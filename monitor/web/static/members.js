@@ -9,14 +9,15 @@ import { GATE, HEALTH, ROLE, SERVICE, SERVICE_MEANING, SWITCH, sentence, shownRo
 const TROUBLES_SHOWN = 8;
 
 export function members(pool) {
+  const failover = pool.can_fail_over;
   return pool.members.map((member) => fold(`member/${member.name}`, [
-    h("span", { class: "member-name" }, h("strong", {}, member.cluster), " ", badge(term(ROLE, shownRole(member))), h("span", { class: "quiet" }, member.region)),
+    h("span", { class: "member-name" }, h("strong", {}, member.cluster), " ", failover ? badge(term(ROLE, shownRole(member))) : null, h("span", { class: "quiet" }, member.region)),
     cell("Jobs", state(term(SERVICE, member.state), SERVICE_MEANING[member.state])),
     cell("Health", state(term(HEALTH, health(member.verdict)))),
-    cell("Gate", gate(member)),
+    failover ? cell("Gate", gate(member)) : null,
     cell("Runners", runners(member)),
     cell("Last job", when(member.last_job_at, "None seen")),
-  ], () => details(member), { class: "entry member" }));
+  ], () => details(member, failover), { class: "entry member" }));
 }
 
 function cell(name, value) {
@@ -37,7 +38,7 @@ function runners({ runner_set: own, runners: group }) {
   return `In group: ${group.busy} busy${group.offline ? `, ${group.offline} offline` : ""}`;
 }
 
-function details(member) {
+function details(member, failover) {
   const { fence, service, role } = member;
   const troubles = (member.troubles ?? []).slice(0, TROUBLES_SHOWN);
   return [
@@ -50,13 +51,13 @@ function details(member) {
           : fence.until === null ? "It stays disabled until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
       ["Cluster", clusterLink(member.cluster)],
       ["Scale set", member.scale_set],
-      ["Gate", `${member.control} (${member.strategy})`],
+      failover && ["Gate", `${member.control} (${member.strategy})`],
       service && ["GitHub reports", `${service.assigned ?? "?"} assigned, ${service.running ?? "?"} running, ${service.registered ?? "?"} registered`],
       member.listener_starts !== null && ["Listener starts", member.listener_starts],
     ]),
     troubles.length ? [h("h3", {}, "Runner problems"), h("ul", { class: "readings" }, troubles.map((item) =>
       h("li", {}, h("strong", {}, `${item.count} ${item.phase}`), h("span", {}, [item.reason, item.message].filter(Boolean).join(": ")), quiet(when(item.since)))))] : null,
-    checks("Readiness checks", member.checks),
+    failover ? checks("Readiness checks", member.checks) : null,
     signals(member.verdict.signals),
   ];
 }

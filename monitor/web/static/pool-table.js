@@ -5,7 +5,7 @@ import { sparkline } from "./chart.js";
 import { h } from "./dom.js";
 import { badge, card, empty, missing, poolLink, quiet, sign, state } from "./parts.js";
 import { span } from "./time.js";
-import { SERVICE, SERVICE_MEANING, STANDBY, count, listed, percent, rank, term } from "./words.js";
+import { SERVICE, SERVICE_MEANING, STANDBY, canFailOver, count, listed, percent, rank, term } from "./words.js";
 
 const SHOWN = 200;
 
@@ -34,9 +34,16 @@ export function poolTable(status) {
     h("input", { id: "filter", type: "search", "aria-label": "Filter by pool, cluster or region", placeholder: "Filter pools", autocomplete: "off", spellcheck: "false" }),
   ];
   if (!rows.length) return card("Pools", tools, empty(all.length ? "No pools match this filter." : "No pools are configured."));
+  const columns = columnsFor(status);
   return card("Pools", tools,
-    h("table", { class: "pools" }, h("thead", {}, h("tr", {}, Object.keys(COLUMNS).map(columnHead))), h("tbody", {}, shown.map(tableRow))),
+    h("table", { class: "pools" }, h("thead", {}, h("tr", {}, columns.map(columnHead))), h("tbody", {}, shown.map((row) => tableRow(row, columns)))),
     shown.length < rows.length ? empty(h("a", { href: withOptions({ all: "1" }) }, `Show all ${count(rows.length, "pool")}`)) : null);
+}
+
+/** Return the columns as pairs of key and column. Without a pool that can fail over, none is about that. */
+function columnsFor(status) {
+  if (canFailOver(status)) return Object.entries(COLUMNS);
+  return Object.entries({ ...COLUMNS, active: { ...COLUMNS.active, title: "Cluster" } }).filter(([key]) => key !== "standby");
 }
 
 /** An overflow is routine, so it is no reason for attention. */
@@ -80,16 +87,15 @@ function sorted(rows) {
   });
 }
 
-function columnHead(key) {
-  const { title, hint, descending = false } = COLUMNS[key];
+function columnHead([key, { title, hint, descending = false }]) {
   const current = sorting();
   const direction = current.key !== key ? null : descending === current.reversed ? "ascending" : "descending";
   return h("th", { scope: "col", class: `col-${key}`, "aria-sort": direction },
     h("button", { type: "button", title: hint, "data-sort": direction && !current.reversed ? `-${key}` : key }, title));
 }
 
-function tableRow(row) {
-  return h("tr", { "data-key": row.name }, Object.entries(COLUMNS).map(([key, { cell }]) =>
+function tableRow(row, columns) {
+  return h("tr", { "data-key": row.name }, columns.map(([key, { cell }]) =>
     h(key === "pool" ? "th" : "td", { class: `col-${key}`, scope: key === "pool" ? "row" : null }, cell(row))));
 }
 

@@ -23,7 +23,7 @@ export function pool(status, name) {
   const past = poolSeries(name).data?.incidents.filter((each) => each.state === "resolved") ?? [];
   const switches = allSwitches(status).filter((each) => each.pools.includes(name));
   // One cluster is a complete setup, so its page says nothing about failover.
-  const alone = item.members.length === 1 && !item.last_resort;
+  const alone = !item.can_fail_over;
   const layout = [badge([MODE[item.mode] ?? item.mode]), badge([item.serve === "all" ? "Active/active" : "Active/standby"])];
   return [
     heading([h("span", {}, name), " ", state(poolState(row))], [SERVICE_MEANING[row.state], " ", routine(item, row)],

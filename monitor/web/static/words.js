@@ -27,6 +27,9 @@ export const STANDBY = {
 /** Return the role to display: a fenced member that opens when it is needed is a standby. */
 export const shownRole = (member) => (member.fence?.standby ? "standby" : member.role);
 
+/** Return whether any pool has somewhere to fail over to. One cluster is a complete setup, and gets no words about that. */
+export const canFailOver = (status) => status.pools.some((pool) => pool.can_fail_over);
+
 export const ROLE = {
   active: ["Active", "ok"], overflow: ["Overflow", "busy"], shed: ["Catching up", "busy"],
   standby: ["Standby", "idle"], fenced: ["Disabled", "warn"], never: ["Not a target", "idle"],

@@ -289,8 +289,8 @@ def test_runner_counts_come_from_each_source() -> None:
 def test_member_shows_the_control_of_its_gate(gate: GateRef, control: str) -> None:
     status = samples.all_healthy()
     pool = status.fleet.pools["linux-x64"]
-    member = replace(pool.members[0], gate=gate)
-    fleet = replace(status.fleet, pools={**status.fleet.pools, pool.name: replace(pool, members=(member,))})
+    members = (replace(pool.members[0], gate=gate), *pool.members[1:])
+    fleet = replace(status.fleet, pools={**status.fleet.pools, pool.name: replace(pool, members=members)})
     made = document(replace(status, fleet=fleet))
     assert pool_of(made, "linux-x64").members[0].control == control
     assert f"{control} ({gate.strategy})" in page(text(answer(made, "linux-x64@east-1")), None).plain

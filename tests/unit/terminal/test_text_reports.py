@@ -34,7 +34,7 @@ def cells(line: str) -> list[str]:
 def test_the_table_shows_wanted_beside_actual_and_marks_what_differs() -> None:
     text = printed(status_table(document(samples.switching())))
     east = next(line for line in text.splitlines() if line.startswith("east-1"))
-    assert cells(east)[1:5] == ["disabled", "unhealthy", "closed", "! open"]
+    assert cells(east)[1:6] == ["stalled", "disabled", "unhealthy", "closed", "! open"]
     assert "2/4 steps done" in text
     assert "closing east-1" in text
 
@@ -61,8 +61,8 @@ def test_unknown_values_are_marked_not_zero() -> None:
         )
     )
     east = next(line for line in text.splitlines() if line.startswith("east-1"))
-    assert cells(east)[3:6] == ["? not set", "? unknown", "? unknown"]
-    assert cells(east)[7:] == ["? unknown", "? unknown"]
+    assert cells(east)[4:7] == ["? not set", "? unknown", "? unknown"]
+    assert cells(east)[8:] == ["? unknown", "? unknown"]
 
 
 def test_the_footer_has_pauses_proposals_and_the_legend() -> None:
