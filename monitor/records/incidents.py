@@ -34,7 +34,7 @@ from monitor.model.verdict import Severity
 from monitor.records.causes import JOBS_FAIL, SYMPTOMS, Harm, harm_of
 from monitor.records.jobs import BEHIND, open_clusters
 from monitor.records.mitigation import with_present_cause
-from monitor.records.sampling import Step
+from monitor.records.sampling import CycleSamples
 from monitor.records.urgency import needs_operator, next_step
 
 RESOLVED_AFTER = 300.0
@@ -88,7 +88,7 @@ class IncidentTracker:
         self._closed = tuple(incident for incident in known.values() if incident.closed)
         self._current = {name: incident for name, incident in known.items() if not incident.closed}
 
-    def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: Step) -> list[HistoryEntry]:
+    def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: CycleSamples) -> list[HistoryEntry]:
         """Add one cycle, and return the history entries for what began, changed and ended."""
         before, pools = dict(self._current), status.fleet.pools
         inside = {name: incident.id for incident in self._current.values() for name in incident.open_pools}
@@ -118,7 +118,7 @@ class IncidentTracker:
         self._current[incident.id] = replace(incident, open_pools=others)
         return True
 
-    def _join(self, harm: Harm, status: Status, step: Step) -> None:
+    def _join(self, harm: Harm, status: Status, step: CycleSamples) -> None:
         name, now = harm.pool.name, status.at
         incident = next((one for one in self._current.values() if _explains(one, harm, now)), None)
         if incident is None:
@@ -137,7 +137,12 @@ class IncidentTracker:
         )
 
     def _advanced(
-        self, incident: JobIncident, harms: Mapping[str, Harm], jobs: Mapping[str, PoolJobs], status: Status, step: Step
+        self,
+        incident: JobIncident,
+        harms: Mapping[str, Harm],
+        jobs: Mapping[str, PoolJobs],
+        status: Status,
+        step: CycleSamples,
     ) -> JobIncident:
         """Return the incident after another cycle."""
         now = status.at
@@ -190,7 +195,7 @@ class IncidentTracker:
         harms: Sequence[Harm],
         members: Sequence[Member],
         cut_off: int,
-        step: Step,
+        step: CycleSamples,
         status: Status,
     ) -> Impact:
         """Return the impact after another cycle; ``cut_off`` counts the jobs that lack their runner now."""
@@ -254,7 +259,7 @@ def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> Jo
     )
 
 
-def _failed_by_cause(harm: Harm, step: Step) -> int | None:
+def _failed_by_cause(harm: Harm, step: CycleSamples) -> int | None:
     """Return how many jobs a pool's problem made fail in one cycle; None if its failures are not counted."""
     counts = [step.failed[member.name] for member in harm.members if member.name in step.failed]
     if not counts:

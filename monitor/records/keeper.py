@@ -28,7 +28,7 @@ from monitor.records.archive import DAYS, Archive, Part, Slot
 from monitor.records.checklist import UNTESTED, Checklist
 from monitor.records.incidents import IncidentTracker
 from monitor.records.jobs import record_jobs
-from monitor.records.sampling import Sampler, Step
+from monitor.records.sampling import CycleSamples, Sampler
 from monitor.records.trends import objective_since, with_sample
 from monitor.records.usage import runners_of
 
@@ -115,7 +115,7 @@ class Keeper:
             self._other_leader = False
             self._close_slot(leader=False)
 
-    def _add(self, status: Status, step: Step) -> None:
+    def _add(self, status: Status, step: CycleSamples) -> None:
         if self._since is None:
             self._since = status.at
         self._slot = {name: self._slot.get(name, NO_SAMPLE) + sample for name, sample in step.samples.items()}

@@ -30,7 +30,7 @@ LONGEST_STEP = 4
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class CycleSamples:
     """What happened in one cycle.
 
     Attributes:
@@ -64,7 +64,7 @@ class Sampler:
         self._late_pods = LateJobPods()
         self._losses: dict[str, tuple[RunnerLoss, ...]] = {}
 
-    def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> Step:
+    def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> CycleSamples:
         """Return what has happened since the previous call."""
         now, longest = int(status.at), round(LONGEST_STEP * status.fleet.timing.cycle)
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
@@ -78,7 +78,7 @@ class Sampler:
             record = records[pool.name]
             samples[pool.name] = _sample(status, pool, record, runners, seconds, jobs.values(), lost, whole_queues)
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
-        return Step(seconds, samples, failed)
+        return CycleSamples(seconds, samples, failed)
 
     def _new_losses(self, status: Status, member: Member) -> Sequence[RunnerLoss]:
         """Return a member's losses that were confirmed since the previous cycle, and since this process started."""
