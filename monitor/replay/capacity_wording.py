@@ -99,7 +99,7 @@ def _ever_had(loss: RegionLossDoc) -> str:
     if loss.most_seen >= needed:
         return f"In this period, {left} ran up to {count(loss.most_seen, 'job')} at once."
     seen = f"The most seen there at once is {loss.most_seen}." if loss.most_seen else "No job ran there in this period."
-    return f"Whether {left} can get nodes for {count(needed, 'runner')} is not known. {seen}"
+    return f"Check that {left} can get nodes for {count(needed, 'runner')}. {seen}"
 
 
 def higher_limit(options: Sequence[PredictionDoc], needed: int | None) -> str:

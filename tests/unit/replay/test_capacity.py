@@ -70,7 +70,7 @@ def test_small_standby_gets_a_limit_that_really_meets_the_objective(source):
     assert loss.options[0].waiting.on_time == pytest.approx(on_time(4), abs=2)
     assert on_time(loss.needed) >= 95 > on_time(int(loss.needed / 1.5))
     assert [(value.cluster, value.key, value.value) for value in answer.values] == [("us", "maxRunners", loss.needed)]
-    assert "Whether us can get nodes" in loss.sentence
+    assert "Check that us can get nodes" in loss.sentence
     assert "delays no jobs" in answer.warning
 
 
