@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from monitor.sim.arc_objects import RUNNER_IMAGE, UNLIMITED, Installation, behaviour
 from monitor.sim.cluster import KubeCluster
+from monitor.sim.controller import ControllerProcess
 from monitor.sim.github import GitHub
 from monitor.sim.kube_objects import NODE_GRACE_SECONDS, deployment_status
 from monitor.sim.listener import Listener
@@ -39,11 +40,14 @@ class Arc:
     Attributes:
         behaviour: what its release does to runners and listeners.
         objects: builds the objects of this release of ARC; ``namespace`` is that of its controller and listeners.
+        controller: its log and its work queue.
         controller_down: nothing is reconciled; existing pods keep running.
         powered_off: the whole cluster has no power.
         runners_stuck: why runner pods don't start (``Unschedulable``, ``ImagePullBackOff``); empty if they do.
         sets_stuck: the same for single scale sets, by name.
         runners_failing: runner pods start, and fail two seconds later.
+        failing_init_container: name of an init container that fails in every runner pod; empty if none does.
+        runners_exit_after: seconds after which runners exit with 0 without having connected; None if they work.
         runners_deaf: runners come online but get no jobs.
         runners_left_over: the EphemeralRunner of a finished runner stays, as if still running its job (ARC#4148).
         nodes: its autoscaled nodes; None if every pod has a node with the image at once.
@@ -86,11 +90,14 @@ class Arc:
         self.objects = Installation(version, namespace, metrics=True, excluded_prefixes=excluded_prefixes)
         self.texts = ListenerTexts(version, f"{github.url.rsplit('/', 1)[0]}/api/v3")
         self.scale_sets: dict[tuple[str, str], RunnerScaleSet] = {}
+        self.controller = ControllerProcess(self)
         self.controller_down = False
         self.powered_off = False
         self.runners_stuck = ""
         self.sets_stuck: dict[str, str] = {}
         self.runners_failing = False
+        self.failing_init_container = ""
+        self.runners_exit_after: float | None = None
         self.runners_deaf = False
         self.runners_left_over = False
         self.nodes: NodePool | None = None

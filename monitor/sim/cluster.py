@@ -209,15 +209,15 @@ class KubeCluster:
             if namespace in {"", key[0]}:
                 yield kind[key]
 
-    def put(self, plural: str, obj: Json) -> Json:
-        """Create or replace an object; sets uid, creation time and resource version."""
+    def put(self, plural: str, obj: Json, *, uid: str = "") -> Json:
+        """Create or replace an object; sets uid (by default a random one), creation time and resource version."""
         metadata = obj["metadata"]
         key = (metadata["namespace"], metadata["name"])
         kind = self._objects.setdefault(plural, {})
         old = kind.get(key)
         self.version += 1
         if old is None:
-            born = {"uid": self.timeline.uuid(), "creationTimestamp": rfc3339(self.timeline.now)}
+            born = {"uid": uid or self.timeline.uuid(), "creationTimestamp": rfc3339(self.timeline.now)}
             self._order.pop(plural, None)
         else:
             born = {field: old["metadata"][field] for field in ("uid", "creationTimestamp")}
@@ -246,7 +246,16 @@ class KubeCluster:
         self.bell.ring()
         self.logs.pop(obj["metadata"]["uid"], None)
 
-    def event(self, pod: Json, reason: str, message: str, *, source: str = "kubelet", kind: str = "Normal") -> None:
+    def event(
+        self,
+        pod: Json,
+        reason: str,
+        message: str,
+        *,
+        source: str = "kubelet",
+        kind: str = "Normal",
+        field_path: str = "",
+    ) -> None:
         """Record an Event about a pod; a repeated one increases its count, as with the kubelet."""
         about = pod["metadata"]
         name = f"{about['name']}.{about['uid'][:8]}.{reason.lower()}"
@@ -255,7 +264,7 @@ class KubeCluster:
         if old is not None:
             self.put("events", {**old, "count": old["count"] + 1, "lastTimestamp": now})
             return
-        path = f"spec.containers{{{pod['spec']['containers'][0]['name']}}}"
+        path = field_path or f"spec.containers{{{pod['spec']['containers'][0]['name']}}}"
         involved = {
             "kind": "Pod",
             "namespace": about["namespace"],

@@ -161,6 +161,9 @@ class EphemeralRunner:
             self._report_node()
         present = f'Container image "{image}" already present on machine'
         self.event("Pulled", f'Successfully pulled image "{image}"' if self._pulls else present)
+        if self.arc.failing_init_container:
+            self._fail_init(self.arc.failing_init_container)
+            return
         self.event("Started", f"Started container {RUNNER}")
         self.phase, self._started_at = "Running", now
         running = kube_objects.container_status(RUNNER, image, {"running": {"startedAt": rfc3339(now)}})
@@ -171,8 +174,30 @@ class EphemeralRunner:
         if self.arc.runners_failing:
             self._while_alive(_CRASH_SECONDS, self._pod_failed)
             return
+        if self.arc.runners_exit_after is not None:
+            self._while_alive(self.arc.runners_exit_after, self._exit_unused)
+            return
         self.registered.deaf = self.arc.runners_deaf
         self.connect()
+
+    def _fail_init(self, container: str) -> None:
+        """Let an init container exit with 1, which fails the pod."""
+        pod, now = self._pod(), self.arc.timeline.now
+        if pod is not None:
+            self.arc.cluster.event(
+                pod, "Started", "Container started", field_path=f"spec.initContainers{{{container}}}"
+            )
+        ended = {"terminated": kube_objects.terminated(1, "Error", now, now)}
+        self._pod_status(
+            phase="Failed", initContainerStatuses=[kube_objects.container_status(container, "busybox", ended)]
+        )
+        self._while_alive(_EXIT_SECONDS, self._pod_failed)
+
+    def _exit_unused(self) -> None:
+        """Exit with 0 without a job. ARC counts no failure, and creates another runner."""
+        self._end()
+        self.scale_set.reconcile()
+        self.scale_set.count()
 
     def connect(self) -> None:
         """Connect to GitHub once its pod runs, unless the cluster can't reach it."""
@@ -419,11 +444,33 @@ class EphemeralRunner:
         )
 
     def _create_pod(self) -> None:
+        """Create the pod, as soon as the controller gets to it."""
+        if self.arc.controller.seconds_per_pod:
+            self.arc.controller.enqueue(self._create_pod_late)
+        else:
+            self._submit_pod()
+
+    def _create_pod_late(self) -> None:
+        if self._gone:
+            return
+        self._submit_pod()
+        if self.has_pod:
+            self._log("Created ephemeral runner pod")
+
+    def _log(self, message: str, error: str = "") -> None:
+        self.arc.controller.log_about("EphemeralRunner", self.scale_set.namespace, self.name, message, error)
+
+    def _submit_pod(self) -> None:
         """Create the pod, unless the cluster refuses it."""
+        if refusal := self.arc.controller.pod_refusal:
+            self._log("Failed to create the pod", refusal)
+            self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
+            return
         if self._over_quota():
+            error = f'pods "{self.name}" is forbidden: exceeded quota: runners'
+            self._log("Failed to create pod resource for ephemeral runner.", error)
             if not self.arc.behaviour.retries_quota:
-                reason = f'Failed to create the pod: pods "{self.name}" is forbidden: exceeded quota: runners'
-                self._fail("InvalidPod", reason)
+                self._fail("InvalidPod", f"Failed to create the pod: {error}")
             elif self.arc.timeline.now - self._created_at >= _QUOTA_PATIENCE_SECONDS:
                 self._replace()
             else:

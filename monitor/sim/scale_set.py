@@ -96,7 +96,11 @@ class RunnerScaleSet:
         if self._removed or self.scale_set_id is not None or self.arc.idle:
             return
         github, group = self.arc.github, self._wanted_group()
-        if self.arc.trouble() is not None or group is None:
+        if secret := self.arc.controller.missing_secret:
+            error = f'failed to resolve app config: failed to get kubernetes secret: "{self.namespace}/{secret}"'
+            message = "Failed to initialize Actions service client for creating a new runner scale set"
+            self.arc.controller.log_about("AutoscalingRunnerSet", self.namespace, self.name, message, error)
+        if secret or self.arc.trouble() is not None or group is None:
             self.arc.timeline.after(_RETRY_SECONDS, self.register)
             return
         found = github.find_scale_set(group.id, self.scale_set_name, self.account)

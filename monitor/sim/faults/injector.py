@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from monitor.sim.faults.capacity import CapacityFaults
 from monitor.sim.faults.clusters import ClusterFaults
+from monitor.sim.faults.controller import ControllerFaults
 from monitor.sim.faults.github import GitHubFaults
 from monitor.sim.faults.group import Lasting
 from monitor.sim.faults.jobs import JobFaults
@@ -16,7 +17,7 @@ from monitor.sim.faults.mistakes import Mistakes
 if TYPE_CHECKING:
     from monitor.sim.world import World
 
-GROUPS = ClusterFaults, CapacityFaults, GitHubFaults, JobFaults, Mistakes
+GROUPS = ClusterFaults, CapacityFaults, ControllerFaults, GitHubFaults, JobFaults, Mistakes
 
 
 class FaultName(StrEnum):
@@ -97,6 +98,12 @@ class FaultName(StrEnum):
     RUNNER_PODS_DELETED = "runner_pods_deleted"
     NODE_LOST = "node_lost"
     SECOND_CONTROLLER = "second_controller"
+    CONTROLLER_SLOW = "controller_slow"
+    CONTROLLER_CANT_LIST = "controller_cant_list"
+    GITHUB_SECRET_MISSING = "github_secret_missing"  # noqa: S105 - no password
+    PODS_REFUSED = "pods_refused"
+    INIT_CONTAINER_FAILS = "init_container_fails"
+    RUNNERS_EXIT = "runners_exit"
     BURST = "burst"
     WORKFLOW_RUN = "workflow_run"
     RUN_WRITES_FAIL = "run_writes_fail"
