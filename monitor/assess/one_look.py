@@ -23,6 +23,10 @@ def assess_once(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> tuple[Memor
 
 def _backdated(member: MemberView) -> MemberMemory:
     memory, scale_set = member.memory, member.scale_set
+    starts = [runners.busy_since for runners in member.runner_sets or () if runners.busy_since is not None]
+    # A job that still waits for its own pod has a running runner, but has not started.
+    if starts and not member.held:
+        memory = replace(memory, started_at=max(memory.started_at or 0.0, *starts))
     # Runners start in any order, so the newest ones stand for the jobs that still wait.
     queued = [runners.queued_since for runners in member.runner_sets or () if runners.queued_since is not None]
     if memory.stuck is not None and queued:

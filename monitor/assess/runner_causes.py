@@ -2,8 +2,20 @@
 
 from collections.abc import Iterable
 
-from monitor.model.kubernetes import CREATING, NO_POD, NO_ROOM, POD_FAILED, PULLING, SCALING_UP, RunnerTrouble
+from monitor.model.kubernetes import (
+    CONTROLLER_SLOW,
+    CREATING,
+    NO_POD,
+    NO_ROOM,
+    POD_FAILED,
+    PULLING,
+    SCALING_UP,
+    RunnerTrouble,
+    ScaleSet,
+)
 from monitor.model.losses import DEAD_NODE
+
+CONTROLLER_FAILS = "the ARC controller logs an error"
 
 _IMAGE = "image pull failed"
 _CAUSES = {
@@ -11,7 +23,8 @@ _CAUSES = {
     SCALING_UP: "the cluster is scaling up",
     PULLING: "an image pull is in progress",
     DEAD_NODE: "ARC is still counting runners on a dead node",
-    NO_POD: "runner creation is being rejected",
+    NO_POD: "ARC hasn't created the runners' pods",
+    CONTROLLER_SLOW: "the ARC controller is slow",
     POD_FAILED: "pods are crashing at startup",
     "TooManyPodFailures": "pods failed too many times at startup",
     "ImagePullBackOff": _IMAGE,
@@ -43,6 +56,9 @@ def short_cause(trouble: RunnerTrouble) -> str:
 def _named(trouble: RunnerTrouble) -> str:
     if trouble.reason == NO_ROOM and "PersistentVolumeClaim" in trouble.message:
         return "unbound PersistentVolumeClaim"
+    # Only an error shows that the controller has tried.
+    if trouble.reason == NO_POD and trouble.message:
+        return "ARC can't create runner pods"
     if trouble.reason == CREATING and trouble.message:
         return _WARNINGS.get(trouble.message.partition(":")[0], "pod setup failed")
     return _CAUSES.get(trouble.reason, "")
@@ -51,7 +67,15 @@ def _named(trouble: RunnerTrouble) -> str:
 def cause(trouble: RunnerTrouble) -> str:
     """Return the cause with the cluster's own message."""
     message = trouble.message.rstrip(". ")
+    if trouble.autoscaler:
+        message += f". Autoscaler: {trouble.autoscaler.rstrip('. ')}"
     return f"{short_cause(trouble)} ({message})" if message else short_cause(trouble)
+
+
+def controller_cause(scale_set: ScaleSet | None) -> str:
+    """Return the controller's error about a scale set as a cause; empty if it has logged none."""
+    error = scale_set.controller_error.rstrip(". ") if scale_set else ""
+    return f"{CONTROLLER_FAILS} ({error})" if error else ""
 
 
 def main_trouble(troubles: Iterable[RunnerTrouble]) -> RunnerTrouble | None:

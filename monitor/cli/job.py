@@ -33,7 +33,7 @@ from monitor.daemon.job_lookup import connections_for, reading_access, unread_me
 from monitor.explain.finished_job import LoggedJob, with_log
 from monitor.explain.job_options import installed_in, with_records
 from monitor.explain.job_place import explain
-from monitor.explain.job_routing import missing_labels
+from monitor.explain.job_routing import is_hosted, missing_labels
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
 from monitor.model.github import Job, folded
@@ -137,6 +137,8 @@ async def _locate(
     names = {group_of(one) for one in sets if not missing_labels(job, one)} if job and job.status == "queued" else ()
     if names:
         reading = await reader.groups(reading, names)
+    elif job and job.status == "queued" and not is_hosted(job):
+        reading = await reader.runners(reading, job)
     thresholds = sources.settings.fleet.thresholds if sources.settings else Thresholds()
     return reading, explain(reading, clusters, thresholds, clock.now())
 

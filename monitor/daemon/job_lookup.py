@@ -16,6 +16,7 @@ from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.explain.finished_job import with_log
 from monitor.explain.job_options import configured, fault_of, installed_in, with_records
 from monitor.explain.job_place import explain
+from monitor.explain.job_routing import is_hosted
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import GateStrategy
 from monitor.model.github import Job, JobRouting, RunnerGroup, Visibility
@@ -129,7 +130,7 @@ class JobLookup:
         before = client.counters.counted
         try:
             async with asyncio.timeout(TIME_LIMIT):
-                reading = await JobReader(client, access.url, self._clock).read(address)
+                reading = await _read(JobReader(client, access.url, self._clock), address, status)
                 trace = await _trace(reading.job, components)
         except (MonitorError, TimeoutError) as error:
             log.info("job lookup failed", connection=access.name, reason=str(error) or "timed out")
@@ -198,6 +199,16 @@ def unread_members(
         if member.cluster == cluster and member.scale_set in fit.fit | fit.unread:
             url = settings.connections[member.gate.connection].url.url
             yield configured(member, url, job.labels, kubectl, silent=silent)
+
+
+async def _read(reader: JobReader, address: JobAddress, status: Status) -> JobReading:
+    """Read a job, and the runners outside scale sets if it is queued and no pool has its labels."""
+    reading = await reader.read(address)
+    job = reading.job
+    if job is None or job.status != "queued" or is_hosted(job):
+        return reading
+    routing = JobRouting.of(status.fleet.pools.values(), status.assessment.labels)
+    return reading if routing.candidates(job.labels).fit else await reader.runners(reading, job)
 
 
 async def _trace(job: Job | None, components: Components) -> RunnerTrace | None:

@@ -7,14 +7,15 @@ from enum import Enum, auto
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
 from monitor.assess.rule import ON_DEAD_NODE, REMOVE_IDLE
-from monitor.assess.runner_causes import cause, main_trouble, short_cause
+from monitor.assess.runner_causes import cause, controller_cause, main_trouble, short_cause
 from monitor.assess.stranding import Alternative, Holding
 from monitor.explain.job_routing import Refusal, refusal
-from monitor.model.fleet import Fleet, Member, Thresholds
+from monitor.model.fleet import DELAYS, Fleet, Member, Thresholds
 from monitor.model.flow import Demand, at_limit
 from monitor.model.github import Job, folded
 from monitor.model.job_place import Fault, InstalledScaleSet, JobReading, MemberRecord, Option
 from monitor.model.kubernetes import (
+    CONTROLLER_SLOW,
     CREATING,
     NO_POD,
     POD_FAILED,
@@ -38,12 +39,14 @@ RAN_RECENTLY = 3600.0
 class Condition(Enum):
     """The current condition of a scale set, from best to worst.
 
-    READY: nothing is wrong, and no runner is missing. IDLE: it has runners, and none of them gets a job.
-    SHORT: some runners do not start, but jobs do. FAILED: no runner starts.
+    READY: nothing is wrong, and no runner is missing. REQUESTED: ARC has not created the missing ones yet.
+    IDLE: it has runners, and none of them gets a job. SHORT: some runners do not start, but jobs do.
+    FAILED: no runner starts.
     """
 
     READY = auto()
     STARTING = auto()
+    REQUESTED = auto()
     PROGRESSING = auto()
     FULL = auto()
     IDLE = auto()
@@ -112,6 +115,8 @@ def _prospect(
     if stuck:
         starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
         return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
+    if error := controller_cause(installed.scale_set):
+        return result(Condition.FAILED, error)
     if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
         return result(Condition.IDLE, f"{count(installed.running, 'runner')} idle but not getting jobs")
     if installed.running and at_limit(max(installed.running, installed.wanted or 0), limit):
@@ -119,9 +124,12 @@ def _prospect(
         return result(Condition.FULL, f"the scale set is at its limit of {count(limit or 0, 'runner')}{busy}")
     if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
         return result(Condition.PROGRESSING, short_cause(slow), slow)
-    if (installed.wanted or 0) > installed.running:
+    missing = (installed.wanted or 0) - installed.running
+    if missing <= 0:
+        return result(Condition.READY)
+    if installed.pending:
         return result(Condition.STARTING, "a runner is starting")
-    return result(Condition.READY)
+    return result(Condition.REQUESTED, f"{count(missing, 'runner')} requested, none created")
 
 
 def _failure(installed: InstalledScaleSet) -> str:
@@ -132,7 +140,9 @@ def _failure(installed: InstalledScaleSet) -> str:
         return "maxRunners is 0"
     if installed.fault:
         return installed.fault.sentence.rstrip(".")
-    return "the listener that receives jobs from GitHub is not running" if installed.listens is False else ""
+    if installed.listens is False:
+        return controller_cause(installed.scale_set) or "the listener that receives jobs from GitHub is not running"
+    return ""
 
 
 def is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
@@ -176,7 +186,7 @@ def candidates(
             failed=prospect.condition is Condition.FAILED or record.failed or job.id in stranded,
             closed_at=record.closed_at,
             started_at=installed.started_at,
-            kept_up=record.kept_up,
+            kept_up=max(filter(None, (record.kept_up, _overtaken_until(reading, prospect))), default=None),
             assigned_at=record.assigned_at,
             demand=_demand(prospect, now),
         )
@@ -188,6 +198,23 @@ def candidates(
         yield Candidate(holding, [other for key, other in alternatives.items() if key != prospect.key], stranded)
     for name in silent:
         yield Candidate(Holding(name, "", False, True, closed_at=queued_at(job)), list(alternatives.values()))
+
+
+def _overtaken_until(reading: JobReading, prospect: Prospect) -> float | None:
+    """Return the time before which queued jobs are not this scale set's, because it has started newer ones.
+
+    A runner that is starting there is then another job's. A scale set with a backlog may start jobs in any order.
+    """
+    if prospect.condition not in {Condition.STARTING, Condition.REQUESTED}:
+        return None
+    installed = prospect.installed
+    queued = [
+        other.created_at
+        for other in reading.newer
+        if other.runner.startswith(f"{installed.runner_set}-runner-")
+        and other.group.casefold() == group_of(installed.scale_set).casefold()
+    ]
+    return max(queued) - DELAYS.overtaken_by if queued else None
 
 
 def _demand(prospect: Prospect, now: float) -> Demand | None:
@@ -220,16 +247,24 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
             ),
             command,
         )
+    waits_for_pod = trouble is not None and trouble.reason in {NO_POD, CONTROLLER_SLOW}
+    if waits_for_pod or scale_set.controller_error or prospect.condition is Condition.REQUESTED:
+        return _controller_log(installed, team)
     if trouble is None:
         return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
     if trouble.reason == DEAD_NODE:
         pods = " ".join(map(quoted, trouble.examples))
         return f"Notify the platform team. {ON_DEAD_NODE}", f"{home} delete pod {pods} --force --grace-period=0"
-    if trouble.reason == NO_POD:
-        return team, f"{home} get resourcequota"
     if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
         return team, f"{home} describe pod {quoted(trouble.examples[0])}"
     return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
+
+
+def _controller_log(installed: InstalledScaleSet, introduction: str) -> tuple[str, ...]:
+    if (controller := installed.controller) is None:
+        return ("Ask the platform team to check the log of the ARC controller.",)
+    where = f"{installed.kubectl} -n {quoted(controller.namespace)}"
+    return introduction, f"{where} logs deployment/{quoted(controller.name)} --tail=100"
 
 
 def installed_in(
@@ -252,6 +287,8 @@ def installed_in(
         jobs = next((jobs for jobs in seen.runner_jobs or () if (jobs.namespace, jobs.scale_set) == key), None)
         member = next((one for one in members if same_name(scale_set, one) and in_group(scale_set, one)), None)
         running = sum(runners.running for runners in sets)
+        remembered = assessment.last_job_at.get(member.name) if member and assessment else None
+        watching = (one for one in seen.controllers or () if one.watch_namespace in {"", scale_set.namespace})
         yield InstalledScaleSet(
             cluster=seen.cluster,
             scale_set=scale_set,
@@ -259,8 +296,10 @@ def installed_in(
             listens=_listens(seen, scale_set),
             wanted=None if seen.runner_sets is None else sum(runners.desired for runners in sets),
             running=running,
+            pending=sum(runners.pending for runners in sets),
             busy=min(jobs.busy, running) if jobs else None,
-            started_at=jobs.started_at if jobs else None,
+            started_at=max(filter(None, (jobs.started_at if jobs else None, remembered)), default=None),
+            controller=next(watching, None),
             runner_set=next((runners.name for runners in sets if not runners.deleting), ""),
             troubles=tuple(one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == key),
             fault=fault_of(member, assessment) if member and assessment else None,

@@ -16,7 +16,7 @@ from monitor.assess.runner_causes import cause, short_cause
 from monitor.assess.stranding import Holding, StrandingState
 from monitor.explain.job_holds import LONG_QUEUE, explain_hold
 from monitor.explain.job_options import Condition, Prospect, candidates, is_temporary, prospects, remedy
-from monitor.explain.job_routing import Obstacle, is_registered, missing_labels, runner_group
+from monitor.explain.job_routing import Obstacle, is_hosted, is_registered, missing_labels, runner_group
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
 from monitor.model.job_place import (
@@ -35,8 +35,8 @@ from monitor.model.switch import cancel_line, free_line
 from monitor.model.text import count, listed, quoted, span, span_ago
 from monitor.model.urls import gh
 
-_HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
-"""Labels of GitHub's own runners."""
+_SCALE_SET_RUNNER = re.compile(r".+-runner-[a-z0-9]{5}")
+"""The name that ARC gives to the runner of a scale set."""
 
 _RESULTS = {
     "success": "succeeded",
@@ -47,6 +47,7 @@ _RESULTS = {
 }
 _STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
 _STAYS = "The job will stay queued until GitHub cancels it after 24h."
+_MAY_STAY = "Unless a runner outside the scale sets takes the job, GitHub will cancel it after 24h."
 
 
 def explain(reading: JobReading, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
@@ -138,8 +139,8 @@ class _Queued:
                 sentence = f"queued because {title} is at its runner limit{' and all runners are busy' * full}"
                 limit = LONG_QUEUE
                 following = "The job will start when a runner becomes free."
-            case Condition.STARTING:
-                sentence, limit = f"waiting for a runner that is starting for {title}", limits.queue_age
+            case Condition.REQUESTED | Condition.STARTING:
+                sentence, following, limit = self._runner_on_its_way(prospect)
             case Condition.IDLE if young >= limits.pending_after:
                 sentence = (
                     f"{title} has {count(installed.running, 'idle runner')}, but GitHub isn't assigning jobs there"
@@ -158,6 +159,18 @@ class _Queued:
         place = JobPlace(stage, sentence, messages, following, unknown=self._unknown_group(), **_at(prospect))
         place = place.expected(since + limit if limit else 0.0, self.now)
         return replace(place, step=step if place.stuck or prospect.condition is Condition.FULL else ())
+
+    def _runner_on_its_way(self, prospect: Prospect) -> tuple[str, str, float]:
+        """Return the answer, what happens next and the seconds to wait, while a scale set lacks a runner."""
+        title, limits = prospect.installed.title, self.limits
+        if prospect.condition is Condition.REQUESTED:
+            sentence = f"waiting for ARC to create a runner for {title} ({prospect.cause})"
+            return sentence, "The ARC controller usually creates a runner within seconds.", limits.pending_after
+        if self.now - queued_at(self.job) >= limits.queue_age:
+            sentence = f"queued for longer than a runner takes to start, although {title} is starting one"
+            return sentence, "That runner may take another job, or exit without one.", limits.queue_age
+        sentence = f"waiting for a runner that is starting for {title}"
+        return sentence, "The job will start as soon as a runner is ready.", limits.queue_age
 
     def _unknown_group(self) -> tuple[str, ...]:
         late = self.reading.pinned is None and self.now - queued_at(self.job) >= self.limits.pending_after
@@ -234,14 +247,15 @@ class _Queued:
     def _unroutable(self) -> JobPlace:
         job, clusters = self.job, self.clusters
         labelled = [one for one in self.found if one.refusal and one.refusal.obstacle is not Obstacle.LABELS]
-        hosted = [label for label in job.labels if _HOSTED.match(label.casefold())]
-        if hosted and not labelled:
+        if is_hosted(job) and not labelled:
             return JobPlace(
                 Stage.QUEUED,
-                f"waiting for a GitHub-hosted runner ({listed(hosted)}), not a self-hosted one",
+                f"waiting for a GitHub-hosted runner ({listed(list(job.labels))}), not a self-hosted one",
                 following="GitHub will start the job when a hosted runner is available.",
                 step=("Check GitHub's status page: https://www.githubstatus.com",),
             ).expected(queued_at(job) + self.limits.queue_age, self.now)
+        if not labelled and (outside := self._outside_scale_sets()):
+            return outside
         if clusters.silent:
             name = clusters.silent[0]
             return JobPlace(
@@ -256,7 +270,40 @@ class _Queued:
         if clusters.unread or not clusters.clusters:
             return self._unread()
         place = self._vanished() or (self._refused(labelled[0]) if labelled else self._unlabelled())
-        return replace(place, following=_STAYS, stuck=True, state=JobState.UNROUTABLE)
+        following = _STAYS if labelled or self.reading.runners is not None else _MAY_STAY
+        return replace(place, following=following, stuck=True, state=JobState.UNROUTABLE)
+
+    def _outside_scale_sets(self) -> JobPlace | None:
+        """Return the answer if other runners serve the job's labels, such as legacy ARC's or virtual machines."""
+        runners, last = self.reading.runners or (), next(iter(self.reading.similar), None)
+        # A scale set's runner may be listed with its labels, and stays listed for a while after its cluster is gone.
+        runners = tuple(runner for runner in runners if not _SCALE_SET_RUNNER.fullmatch(runner.name))
+        online = [runner for runner in runners if runner.online]
+        following, limit = "The job can start when such a runner comes online.", self.limits.queue_age
+        if online:
+            busy = sum(runner.busy for runner in online)
+            fact = f"{count(len(online), 'runner')} with its labels online ({busy} busy), such as {online[0].name}"
+            if busy == len(online):
+                following, limit = "The job can start when one of them becomes free.", LONG_QUEUE
+            else:
+                following = "An idle runner takes a job within seconds, if its runner group allows that."
+        elif runners:
+            fact = f"{count(len(runners), 'runner')} with its labels, such as {runners[0].name}, but none is online"
+        elif last is not None and last.runner and not _SCALE_SET_RUNNER.fullmatch(last.runner):
+            # Such runners may be created on demand, so that none is listed between jobs.
+            fact = f"a similar job ran on {last.runner} {span_ago(self.now - (last.started_at or 0.0))}"
+        else:
+            return None
+        place = JobPlace(
+            Stage.QUEUED,
+            "waiting for a self-hosted runner that is not in a scale set",
+            (fact,),
+            following,
+            unknown=("whether the runner group of those runners allows this job",),
+            certain=False,
+        ).expected(queued_at(self.job) + limit, self.now)
+        step = ("Ask the team that operates those runners. arc-monitor only monitors scale sets.",)
+        return replace(place, step=step) if place.stuck else place
 
     def _unread(self) -> JobPlace:
         names = list(self.clusters.unread)

@@ -4,6 +4,7 @@ A scale set needs all labels of the job, must be in the runner group that ``runs
 admit the repository and the workflow file that defines the job. What could not be read never counts as a refusal.
 """
 
+import re
 from dataclasses import dataclass
 from enum import Enum, auto
 from fnmatch import fnmatchcase
@@ -15,6 +16,8 @@ from monitor.model.job_place import InstalledScaleSet, JobReading, WorkflowFile,
 from monitor.model.kubernetes import ScaleSet
 from monitor.model.text import listed
 from monitor.model.urls import GitHubUrl, Scope
+
+_HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
 
 
 class Obstacle(Enum):
@@ -76,6 +79,11 @@ def _group_refusal(reading: JobReading, job: Job, scale_set: ScaleSet) -> Refusa
     if group.restricted_to_workflows and files and not any(_admits(group, file) for file in files):
         return Refusal(Obstacle.WORKFLOW, f"{closed} {listed([_file_name(run, file) for file in files])}")
     return None
+
+
+def is_hosted(job: Job) -> bool:
+    """Return whether a job has a label of GitHub's own runners."""
+    return any(_HOSTED.match(label.casefold()) for label in job.labels)
 
 
 def missing_labels(job: Job, scale_set: ScaleSet) -> list[str]:

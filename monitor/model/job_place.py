@@ -6,7 +6,7 @@ from enum import StrEnum
 from urllib.parse import urlsplit
 
 from monitor.model.github import Job, RunnerGroup
-from monitor.model.kubernetes import RunnerTrouble, ScaleSet
+from monitor.model.kubernetes import Controller, RunnerTrouble, ScaleSet
 from monitor.model.text import quoted
 
 
@@ -139,6 +139,15 @@ class RunAhead:
 
 
 @dataclass(frozen=True, slots=True)
+class ListedRunner:
+    """A self-hosted runner, as GitHub lists it."""
+
+    name: str
+    online: bool
+    busy: bool
+
+
+@dataclass(frozen=True, slots=True)
 class JobReading:
     """What GitHub shows of a job.
 
@@ -150,6 +159,9 @@ class JobReading:
         ahead: run that is in this group now; None if unknown.
         groups: the runner groups that the repository's owner has or inherits; None if they could not be read.
         similar: recent jobs of the repository with the same labels that got a runner, newest first.
+        newer: jobs of the repository with any labels that were queued after it, and got a runner.
+        runners: the self-hosted runners that have its labels; read only if no scale set has them. None if that list
+            is unknown, or incomplete and without a match.
         pinned: the runner group in its ``runs-on``; empty if it names none, None if unknown.
         runner_online: whether GitHub is connected to its runner; None if unknown.
         unknown: what could not be read, each as a line of text.
@@ -163,6 +175,8 @@ class JobReading:
     ahead: RunAhead | None = None
     groups: tuple[RunnerGroup, ...] | None = None
     similar: tuple[Job, ...] = ()
+    newer: tuple[Job, ...] = ()
+    runners: tuple[ListedRunner, ...] | None = None
     pinned: str | None = None
     runner_online: bool | None = None
     unknown: tuple[str, ...] = ()
@@ -214,9 +228,11 @@ class InstalledScaleSet:
         kubectl: the command ``kubectl`` with the options for this cluster.
         listens: whether its listener runs; None if unknown.
         wanted: runners that its listener asks for, None if unknown; ``running`` of them run.
+        pending: runners that ARC has created, and that don't run yet.
         busy: running runners that have a job; None if unknown.
-        started_at: earliest possible start of its newest running job; None if unknown.
+        started_at: earliest possible start of its newest job; None if unknown.
         runner_set: name of its EphemeralRunnerSet; empty if it has none.
+        controller: the one that watches its namespace; None if unknown.
         troubles: why runners do not run.
         member: name of its configured member, ``pool@cluster``; empty if it has none.
         silent: its cluster does not respond. If it can't be read, ``scale_set`` has only the configured values.
@@ -228,9 +244,11 @@ class InstalledScaleSet:
     listens: bool | None = None
     wanted: int | None = 0
     running: int = 0
+    pending: int = 0
     busy: int | None = None
     started_at: float | None = None
     runner_set: str = ""
+    controller: Controller | None = None
     troubles: tuple[RunnerTrouble, ...] = ()
     fault: Fault | None = None
     member: str = ""

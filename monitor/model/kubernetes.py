@@ -212,6 +212,7 @@ class ScaleSet:
         labels: ``spec.runnerScaleSetLabels`` (ARC 0.14), which jobs may use in addition to its name.
         runner_image: image of container ``runner`` in its pod template; empty if there is none.
         namespace_deleting: whether its namespace is being deleted; None unless it is ``deleting`` and that was read.
+        controller_error: from the controller's log, why it doesn't register the scale set or create its runners.
     """
 
     name: str
@@ -232,6 +233,7 @@ class ScaleSet:
     labels: tuple[str, ...] = ()
     runner_image: str = ""
     namespace_deleting: bool | None = None
+    controller_error: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -248,6 +250,8 @@ class RunnerSet:
         held: runners with a job whose own pod has not started (kubernetes container mode). They count as ``pending``.
         job_started_at: while some are held, when the steps of a job last began. Taking a job is no start then.
         held_since: when the pod of each held job was created.
+        busy_since: when the newest of the runners that have a job started. Read only if runners are missing at the
+            first poll, which has no earlier count to show that jobs start; None if unknown or none has a job.
     """
 
     name: str
@@ -266,6 +270,7 @@ class RunnerSet:
     held: int = 0
     job_started_at: float | None = None
     held_since: tuple[float, ...] = ()
+    busy_since: float | None = None
 
 
 NEWEST_ARC = (0, 15)
@@ -275,8 +280,12 @@ NO_POD = "NoPod"
 """Reason of a pending EphemeralRunner without a pod.
 
 The cluster refuses the pod, since a ResourceQuota is used up (ARC tries again every 30 s since 0.13.1) or an admission
-webhook fails; or GitHub refuses to register the runner. Only the controller's log shows which.
+webhook fails; or GitHub refuses to register the runner; or the controller has not got to it yet. Only the controller's
+log shows which, so the message is its error, or empty.
 """
+
+CONTROLLER_SLOW = "ControllerSlow"
+"""Reason of such a runner while the controller creates pods for others, and logs no error."""
 
 NO_ROOM = "Unschedulable"
 """Reason of a pod that no node has room for."""
@@ -306,6 +315,7 @@ class RunnerTrouble:
         examples: names of a few of them.
         since: when the oldest of them was created.
         job_pods: the reason, the names and the time are those of the pods that the runners created for their jobs.
+        autoscaler: why an autoscaler adds no node for one of them, from its Event; empty if it has recorded none.
     """
 
     namespace: str
@@ -317,6 +327,7 @@ class RunnerTrouble:
     examples: tuple[str, ...]
     since: float
     job_pods: bool = False
+    autoscaler: str = ""
 
 
 @dataclass(frozen=True, slots=True)

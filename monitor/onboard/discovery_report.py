@@ -12,10 +12,11 @@ from monitor.assess.matching import group_of, in_group, place, same_name
 from monitor.assess.rule import COMPARE_CLUSTERS, filled
 from monitor.assess.rules.scale_sets import DELETION_CAUSES, DELETION_STUCK
 from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
+from monitor.assess.runner_causes import cause, controller_cause
 from monitor.assess.view import steady_after
 from monitor.model.fleet import GateRef, Member, Thresholds
 from monitor.model.github import GitHubObservation, Visibility
-from monitor.model.kubernetes import NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
+from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted
@@ -409,6 +410,9 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
                 lasted = seen.at - trouble.since
                 if (trouble.namespace, trouble.scale_set) == (scale_set.namespace, scale_set.name) and lasted >= SLOW:
                     yield _trouble(trouble, seen, kubectl, lasted)
+            if scale_set.scale_set_id is not None and (error := controller_cause(scale_set)):
+                title = f"ARC isn't creating {scale_set.scale_set_name} runners in {name}"
+                yield Problem(title, f"Runners are requested, but {error}.", hints=_controller_logs(seen, kubectl))
         explained = scale_set.deleting or any(finding.health is not Health.HEALTHY for finding in findings)
         if not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
             yield Problem(
@@ -422,7 +426,9 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
 def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted: float) -> Problem:
     states = {"Pending": "aren't starting", "Failed": "have failed and are still holding slots"}
     state, noun = states.get(one.phase, f"are {one.phase}"), "job pod" if one.job_pods else "runner"
-    why = ": ".join(text for text in (one.reason, one.message) if text) or "No reason reported."
+    if one.reason == CONTROLLER_SLOW:
+        state = "are starting slowly"
+    why = f"Cause: {cause(one)}." if one.reason or one.message else "No reason reported."
     return Problem(
         f"{one.scale_set} {noun}s in {seen.cluster} {state}",
         f"{count(one.count, noun)} affected, for up to {duration(lasted)}. {why}",
@@ -435,13 +441,17 @@ def _reason(one: RunnerTrouble, seen: ClusterObservation, kubectl: str) -> tuple
 
     Only the pod shows why a runner is pending. Without a pod (exhausted quota, admission hook), the controller logs it.
     """
-    if one.phase == "Pending" and one.reason == NO_POD:
-        return tuple(
-            f"{kubectl} -n {each.namespace} logs deployment/{each.name} --tail=500 | grep -i forbidden"
-            for each in seen.controllers or ()
-        )
+    if one.reason in {NO_POD, CONTROLLER_SLOW}:
+        return _controller_logs(seen, kubectl)
     kind = "pod" if one.phase == "Pending" else "ephemeralrunner"
     return tuple(f"{kubectl} -n {one.namespace} describe {kind} {name}" for name in one.examples[:1])
+
+
+def _controller_logs(seen: ClusterObservation, kubectl: str) -> tuple[str, ...]:
+    return tuple(
+        f"{kubectl} -n {quoted(controller.namespace)} logs deployment/{quoted(controller.name)} --tail=500"
+        for controller in seen.controllers or ()
+    )
 
 
 def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) -> Iterator[Line]:

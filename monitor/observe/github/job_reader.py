@@ -13,7 +13,7 @@ import msgspec
 
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.github import Job, Visibility, folded
-from monitor.model.job_place import Approval, JobReading, RunAhead, WorkflowFile, WorkflowRun
+from monitor.model.job_place import Approval, JobReading, ListedRunner, RunAhead, WorkflowFile, WorkflowRun
 from monitor.model.ports import Clock
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.observe.github.client import GitHubClient
@@ -44,6 +44,10 @@ SEARCH_AFTER = 60.0
 
 MOST_JOBS = 500
 """Most jobs of a run that are listed. A job that is named in the address is found anyway."""
+
+
+RUNNER_PAGES = 5
+"""Most pages of 100 runners that are searched for a job's labels, in each list."""
 
 
 class _Repository(msgspec.Struct, frozen=True):
@@ -104,8 +108,17 @@ def _refs(*names: str) -> frozenset[str]:
     return frozenset(f"{prefix}{name}" for name in short for prefix in ("", "refs/heads/", "refs/tags/"))
 
 
+class _Label(msgspec.Struct, frozen=True):
+    name: str
+
+
+class _Runner(RunnerShape, frozen=True):
+    labels: list[_Label] = []  # noqa: RUF012 - msgspec copies an empty default
+
+
 class _Runners(msgspec.Struct, frozen=True):
-    runners: list[RunnerShape]
+    runners: list[_Runner]
+    total_count: int = 0
 
 
 class _Reviewer(msgspec.Struct, frozen=True):
@@ -244,6 +257,35 @@ class JobReader:
                 groups[number] = replace(group, repositories=tuple(shape.value() for shape in listed))
         return replace(reading, groups=tuple(groups))
 
+    async def runners(self, reading: JobReading, job: Job) -> JobReading:
+        """Return the reading with the runners of the repository and its owner that have all labels of a job.
+
+        Legacy ARC's runners and those on virtual machines belong to no scale set, so only these lists show them.
+        """
+        wanted = folded(job.labels)
+        paths = dict.fromkeys((self._url.path, repository_path(job.repository)))
+        lists = await gather_all(self._list_runners(f"{path}/actions/runners") for path in paths)
+        matching = tuple(
+            ListedRunner(clean(runner.name), runner.status == "online", runner.busy)
+            for runners, _ in lists
+            for runner in runners
+            if wanted and wanted <= folded(label.name for label in runner.labels)
+        )
+        return replace(reading, runners=matching) if matching or all(whole for _, whole in lists) else reading
+
+    async def _list_runners(self, path: str) -> tuple[list[_Runner], bool]:
+        """Return the first runners of a list, and whether they are all of it."""
+        runners: list[_Runner] = []
+        for page in range(1, RUNNER_PAGES + 1):
+            try:
+                listed = (await self._client.get(path, {"per_page": 100, "page": page}, shape=_Runners)).data
+            except MonitorError:
+                break
+            runners += listed.runners
+            if len(runners) >= listed.total_count:
+                return runners, True
+        return runners, False
+
     async def _online(self, runner: str) -> bool | None:
         """Return whether a runner is online; None if it is not in the owner's list, which omits enterprise runners."""
         try:
@@ -312,13 +354,18 @@ class JobReader:
             )
         except MonitorError as error:
             return _with_unknown(reading, "similar jobs", error)
-        similar = [
+        started = [
             other
             for run, page in zip(runs, pages, strict=True)
             for other in jobs_of(job.repository, run, page.data.jobs, self._client.skew)
-            if other.started_at is not None and other.id != job.id and folded(other.labels) == folded(job.labels)
+            if other.started_at is not None and other.id != job.id
         ]
-        return replace(reading, similar=tuple(sorted(similar, key=lambda other: -other.created_at)))
+        started.sort(key=lambda other: -other.created_at)
+        return replace(
+            reading,
+            similar=tuple(other for other in started if folded(other.labels) == folded(job.labels)),
+            newer=tuple(other for other in started if other.created_at > job.created_at),
+        )
 
 
 def _progress(job: Job) -> tuple[int, float]:

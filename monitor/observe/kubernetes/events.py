@@ -9,7 +9,7 @@ node left, Cluster Autoscaler follows with ``FailedScaleUp`` or ``NotTriggerScal
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from monitor.model.fleet import Timing
@@ -137,6 +137,55 @@ async def newest_warning(reader: Reader, namespace: str, pods: Collection[str]) 
     events = (await reader.part(_WARNINGS, (namespace,))).items or ()
     own = (event for event in events if event[1] in pods and not event[2].startswith(_BEFORE_A_NODE))
     return max(own, default=("", "", ""))[2]
+
+
+@dataclass(frozen=True, slots=True)
+class _PodEvent:
+    """An Event about one pod; ``field_path`` names a container, as in ``spec.initContainers{setup}``."""
+
+    at: float
+    reason: str
+    message: str
+    field_path: str
+
+
+def _whole_event(source: _Warning, now: float) -> _PodEvent:
+    _, at = _pod_event(source, now)
+    return _PodEvent(at, source.reason or "", clean(source.message or ""), source.involved_object.field_path or "")
+
+
+_WHOLE_EVENTS = decode.decoder(_Warning, _whole_event)
+
+_INIT_CONTAINER = "spec.initContainers{"
+_KARPENTER_REFUSES = "Failed to schedule pod"
+"""Begins Karpenter's message. Its Event has the same reason as the scheduler's."""
+
+
+async def _history(reader: Reader, namespace: str, pod: str) -> list[_PodEvent]:
+    """Return the Events of the pods that have had this name, oldest first; none if they can't be read."""
+    selector = {"fieldSelector": f"involvedObject.name={pod},involvedObject.kind=Pod"}
+    query = Query("runner_troubles", list_reader.EVENTS, _WHOLE_EVENTS, selector, most_pages=1)
+    return sorted((await reader.part(query, (namespace,))).items or (), key=lambda event: event.at)
+
+
+async def autoscaler_refusal(reader: Reader, namespace: str, pod: str) -> str:
+    """Return why an autoscaler adds no node for an unschedulable pod, in its own words; empty if it hasn't said."""
+    for event in reversed(await _history(reader, namespace, pod)):
+        if SCALE_UP.get(event.reason) is False or event.message.startswith(_KARPENTER_REFUSES):
+            return event.message
+    return ""
+
+
+async def failed_start(reader: Reader, namespace: str, pod: str) -> str:
+    """Return how far the failed pods of a runner got, if Events show that. ARC deletes such a pod at once."""
+    history = await _history(reader, namespace, pod)
+    if failures := [event for event in history if event.reason == "Failed"]:
+        return failures[-1].message
+    started = [event.field_path for event in history if event.reason == "Started"]
+    # Init containers run in order, and the other containers start only after all of them have succeeded.
+    if started and all(path.startswith(_INIT_CONTAINER) for path in started):
+        return f"it never got past init container {clean(started[-1].removeprefix(_INIT_CONTAINER).rstrip('}'))}"
+    return ""
 
 
 class PodEvents:

@@ -33,6 +33,7 @@ from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.observe.kubernetes import decode, list_reader
 from monitor.observe.kubernetes.busy_runners import runs_at_work
+from monitor.observe.kubernetes.controller_log import ControllerLogReader
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
 from monitor.observe.kubernetes.job_pods import JobPodReader
@@ -105,7 +106,7 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
         listeners=_moved(seen.listeners, by, "created_at"),
         listener_pods=None if pods is None else tuple(_with_exits(pod, by) for pod in pods),
         listener_starts=_moved(seen.listener_starts, by, "at"),
-        runner_sets=_moved(seen.runner_sets, by, "queued_since", "job_started_at"),
+        runner_sets=_moved(seen.runner_sets, by, "queued_since", "job_started_at", "busy_since"),
         runner_troubles=_moved(seen.runner_troubles, by, "since"),
         runner_jobs=_moved(seen.runner_jobs, by, "started_at"),
         runner_ends=tuple(replace(ends, losses=_moved(ends.losses, by, "at") or ()) for ends in seen.runner_ends),
@@ -191,6 +192,7 @@ class KubernetesProbe:
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None
         self._starts = ListenerStartReader(access.controller_namespace, timing)
         self._missing = MissingPods()
+        self._controller_log = ControllerLogReader()
         self._time = ServerTime(clock)
         self._cache = decode.ObjectCache()
         self._unreachable = False
@@ -209,6 +211,7 @@ class KubernetesProbe:
         failure = await self._precheck(reader, began)
         if failure is None:
             seen = await self._whole(reader, suspects, proving, doubted, began)
+            seen = await self._controller_log.explain(reader, seen, self._cluster_now())
         else:
             seen = self._failed_observation(failure, began)
         self._cache.end_poll()

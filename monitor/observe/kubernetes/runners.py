@@ -19,6 +19,7 @@ from monitor.model.kubernetes import (
     NO_ROOM,
     POD_FAILED,
     PULLING,
+    RUNNER_CONTAINER,
     RUNNER_SELECTOR,
     SCALING_UP,
     RunnerSet,
@@ -60,11 +61,11 @@ MOST_SETS = 5
 PAGE = 250
 """With 8 KB per EphemeralRunner, a page has 2 MB."""
 
-NOT_CREATED = "ARC can't create the pod, possibly because of a ResourceQuota; see the controller log"
-
 MOST_PAGES = 40
 EXAMPLES = 3
 _MOST_REASONS = 10
+_INIT_ERROR = "Init:Error"
+"""As ``kubectl get pods`` shows it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +76,7 @@ class Runner:
         phase: ``Running`` if its pod runs, whether it has a job or not, in all releases of ARC.
         crashed: its last pod has failed, and ARC will create another one.
         steady_for: seconds since it was created, or since ARC must have replaced its failed pod; infinite with a job.
+        has_job: whether an EphemeralRunner names a job.
     """
 
     name: str
@@ -84,6 +86,7 @@ class Runner:
     message: str
     crashed: bool = False
     steady_for: float = math.inf
+    has_job: bool = False
 
 
 def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
@@ -99,6 +102,7 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
         phase=phase,
         reason=clean(status.reason or "", 80),
         message=clean(status.message or ""),
+        has_job=status.has_job,
     )
     if phase not in {"Pending", "Running"}:
         return made
@@ -125,6 +129,8 @@ def pending_pod(source: api_types.Pod, _: float) -> Runner:
 def _why_pending(status: api_types.PodStatus) -> tuple[str, str]:
     if (scheduler_message := decode.unschedulable(status.conditions or [])) != "":
         return NO_ROOM, scheduler_message
+    if failure := _failed_init_container(status):
+        return _INIT_ERROR, failure
     for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
         waiting = container.state.waiting if container.state else None
         if waiting is not None and waiting.reason and waiting.reason != "PodInitializing":
@@ -132,6 +138,26 @@ def _why_pending(status: api_types.PodStatus) -> tuple[str, str]:
     return clean(status.reason or "", 80), ""
 
 
+def _failed_init_container(status: api_types.PodStatus) -> str:
+    """Return how an init container that is not running last failed; empty if none did."""
+    for container in status.init_container_statuses or ():
+        state = container.state or api_types.State()
+        # While the kubelet waits to restart a container, its exit is in the last state.
+        ended = (container.last_state or state).terminated if state.waiting else state.terminated
+        if ended is not None and ended.exit_code:
+            detail = ended.message or ended.reason or "no reason given"
+            return clean(f"init container {container.name} exited with code {ended.exit_code}: {detail}")
+    return ""
+
+
+def _container_start(source: api_types.Pod, _: float) -> tuple[str, float | None]:
+    """Return a pod's name, and when its runner container started."""
+    containers = (source.status.container_statuses if source.status else None) or ()
+    state = next((container.state for container in containers if container.name == RUNNER_CONTAINER), None)
+    return clean(source.metadata.name), api_types.epoch(state.running.started_at) if state and state.running else None
+
+
+_CONTAINER_STARTS = decode.decoder(api_types.Pod, _container_start)
 RUNNERS = decode.decoder(api_types.EphemeralRunner, _runner)
 RUNNER_PODS = decode.decoder(api_types.Pod, pending_pod)
 
@@ -158,9 +184,12 @@ class _Count:
     message: str = ""
     since: float = float("inf")
     examples: list[str] = field(default_factory=list)
+    oldest: str = ""
+    autoscaler: str = ""
 
     def add(self, runner: Runner) -> None:
         self.count += 1
+        self.oldest = runner.name if runner.created_at < self.since else self.oldest
         self.since = min(self.since, runner.created_at)
         self.message = self.message or runner.message
         if len(self.examples) < EXAMPLES:
@@ -178,6 +207,7 @@ class RunnerTally:
         waiting: names of the pending ones that are old enough to have a pod; its name is the same.
         starting: reason by name of the pods that wait for a node, or for their images there.
         created: when each runner that has not finished was created.
+        busy: names of the running ones that have a job.
     """
 
     def __init__(self, runners: Iterable[Runner] = ()) -> None:
@@ -188,6 +218,7 @@ class RunnerTally:
         self.waiting: set[str] = set()
         self.starting: dict[str, str] = {}
         self.created: list[float] = []
+        self.busy: set[str] = set()
         self.take(decode.Page(tuple(runners)))
 
     def take(self, page: decode.Page[Runner]) -> None:
@@ -196,6 +227,8 @@ class RunnerTally:
             self.phases[runner.phase] += 1
             if runner.phase != "Succeeded":
                 self.created.append(runner.created_at)
+            if runner.phase == "Running" and runner.has_job:
+                self.busy.add(runner.name)
             self.crashed += runner.crashed
             self.unsettled += runner.phase == "Running" and runner.steady_for < SETTLED
             if runner.phase == "Pending" and not runner.crashed and runner.steady_for >= SHORT:
@@ -230,6 +263,8 @@ class RunnerTally:
             found.since, found.message = min(found.since, waiting.since), found.message or waiting.message
             waiting.count -= number
             waiting.examples = [name for name in waiting.examples if name not in pods]
+            if waiting.oldest in pods:
+                waiting.oldest = next((name for name, left in self.starting.items() if left == reason), "")
             if not waiting.count:
                 del self.counts["Pending", reason]
         if found.count:
@@ -240,7 +275,15 @@ class RunnerTally:
         ordered = sorted(self.counts.items(), key=lambda each: (-each[1].count, each[0]))
         return [
             RunnerTrouble(
-                namespace, scale_set, phase, reason, each.message, each.count, tuple(each.examples), each.since
+                namespace,
+                scale_set,
+                phase,
+                reason,
+                each.message,
+                each.count,
+                tuple(each.examples),
+                each.since,
+                autoscaler=each.autoscaler,
             )
             for (phase, reason), each in ordered
         ]
@@ -256,7 +299,7 @@ def _add_pods(runners: RunnerTally, pods: RunnerTally) -> None:
     podless = sorted(runners.waiting - pods.waiting)
     if podless:
         alone = _Count(len(podless), since=min(each.since for each in waiting), examples=podless[:EXAMPLES])
-        alone.message = next((each.message for each in waiting if each.message), NOT_CREATED)
+        alone.message = next((each.message for each in waiting if each.message), "")
         runners.counts["Pending", NO_POD] = alone
     runners.counts.update(pods.counts)
 
@@ -289,6 +332,7 @@ class _Known:
         explained_at: when ``troubles`` were determined; ``explained`` is how many runners were missing then, and
             ``crashed`` how many had crashed.
         awaiting: names of pods for which an autoscaler has added nodes.
+        busy_since: as in ``RunnerSet``.
     """
 
     missing_since: float | None = None
@@ -304,6 +348,7 @@ class _Known:
     crashed: int = 0
     troubles: Troubles | None = None
     awaiting: frozenset[str] = frozenset()
+    busy_since: float | None = None
 
     def note(self, one: RunnerSet, now: float, begin: float) -> None:
         """Record whether runners are missing; ``begin`` is when that began at the earliest, if it is new."""
@@ -363,7 +408,7 @@ class _Known:
         """Return the set with the arrival of its oldest queued job, if it was read after runners went missing."""
         if self.tally is None or self.missing_since is None or self.read_at <= self.missing_since:
             return one
-        return replace(one, queued_since=self.queued_since, counted_at=self.read_at)
+        return replace(one, queued_since=self.queued_since, counted_at=self.read_at, busy_since=self.busy_since)
 
 
 class RunnerReader:
@@ -386,7 +431,8 @@ class RunnerReader:
         """
         every = sets.items or ()
         # Runners missing at the first poll may have been missing for a long time: examine them immediately.
-        begin = now - SHORT if self._known is None else now
+        first_poll = self._known is None
+        begin = now - SHORT if first_poll else now
         before = self._known or {}
         self._known = {_key(one): before.get(_key(one)) or _Known() for one in every if _of_interest(one)}
         watched = [(one, self._known[_key(one)]) for one in every if _of_interest(one)]
@@ -405,6 +451,8 @@ class RunnerReader:
                 known.note(counted[_key(one)], now, begin)
         for gap in await self._explain(reader, [(counted[_key(one)], known) for one, known in watched], now):
             gaps.setdefault(gap.reason, gap)
+        if first_poll:
+            await _read_job_starts(reader, watched)
         found = [known.troubles for _, known in sorted(self._known.items()) if known.troubles is not None]
         troubles = tuple(each for one in found for each in one) if found else None
         counted = {key: self._known[key].aged(one) for key, one in counted.items()}
@@ -467,6 +515,8 @@ class RunnerReader:
                 known.awaiting = await explain_pods(reader, pod_events, one.namespace, pods, known.awaiting, now)
                 tally.waiting -= await _just_started(reader, one, tally.waiting - pods.waiting)
                 _add_pods(tally, pods)
+            if (crashed := tally.counts.get(("Pending", POD_FAILED))) and crashed.oldest:
+                await _add_failed_start(reader, one.namespace, crashed)
             known.troubles = tuple(tally.troubles(one.namespace, one.scale_set))
         return tuple(gaps)
 
@@ -486,6 +536,8 @@ async def explain_pods(
     if NO_ROOM in pods.starting.values():
         awaiting = await pod_events.on_their_way(namespace, pods.starting, events.SCALE_UP)
     pods.on_their_way(awaiting, SCALING_UP)
+    if (no_room := pods.counts.get(("Pending", NO_ROOM))) and now - no_room.since >= SHORT:
+        no_room.autoscaler = await events.autoscaler_refusal(reader, namespace, no_room.oldest)
     if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
         pulling = await pod_events.on_their_way(namespace, creating, events.IMAGE_PULL)
         pods.on_their_way(pulling, PULLING)
@@ -493,6 +545,26 @@ async def explain_pods(
         if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
             stuck.message = await events.newest_warning(reader, namespace, creating - pulling)
     return awaiting
+
+
+async def _add_failed_start(reader: Reader, namespace: str, crashed: _Count) -> None:
+    """Add to the message of runners whose pods fail what the Events of the oldest one show."""
+    detail = await events.failed_start(reader, namespace, crashed.oldest)
+    # The same count is explained again if its runners were not read in between.
+    if detail not in crashed.message:
+        crashed.message = f"{crashed.message}; {detail}"
+
+
+async def _read_job_starts(reader: Reader, watched: Sequence[tuple[RunnerSet, _Known]]) -> None:
+    """Read when the newest busy runner started, for the sets that lack runners.
+
+    ARC records no start of a job. A runner's creation is no substitute, since it may have waited minutes for its pod.
+    """
+    lacking = [(one, known, known.tally.busy) for one, known in watched if known.tally and known.queued_since]
+    for one, known, busy in [entry for entry in lacking if entry[2]][:MOST_SETS]:
+        query = Query(PART, list_reader.PODS, _CONTAINER_STARTS, _pods_of(one, "Running").params, PAGE, MOST_PAGES)
+        pods = (await reader.part(query, (one.namespace,))).items or ()
+        known.busy_since = max((at for name, at in pods if name in busy and at is not None), default=None)
 
 
 async def _just_started(reader: Reader, one: RunnerSet, runners: set[str]) -> set[str]:

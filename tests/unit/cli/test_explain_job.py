@@ -48,7 +48,7 @@ FAULTS = [
         {"cluster": EU, "runners": 0},
         60,
         "blocked",
-        "runner creation is being rejected",
+        "is forbidden: exceeded quota",
         "logs deployment/",
     ),
     ("runners_failing", {"cluster": EU}, 60, "blocked", "pods are crashing at startup", "get ephemeralrunners"),

@@ -15,6 +15,7 @@ from monitor.model.job_place import (
     Fault,
     InstalledScaleSet,
     JobReading,
+    ListedRunner,
     MemberRecord,
     RunAhead,
     RunnerTrace,
@@ -32,7 +33,7 @@ RUN = WorkflowRun(7, "acme/web", 501, True, f"{URL}/web/actions/runs/7", "queued
 CALLER = replace(RUN, called=(WorkflowFile("acme/shared", CI, frozenset({"v2"})),))
 ENTERPRISE = "https://github.com/enterprises/corp"
 JOB = Job(9, 7, "acme/web", "build", "queued", ("linux",), NOW - 60, NOW - 60, url=f"{URL}/web/actions/runs/7/job/9")
-RAN = replace(JOB, runner="linux-abcde-runner-x1", group="east-runners", started_at=NOW - 50)
+RAN = replace(JOB, runner="linux-abcde-runner-x7k2p", group="east-runners", started_at=NOW - 50)
 WEB = Repository(501, "acme/web")
 EAST = RunnerGroup(2, "east-runners", Visibility.SELECTED, repositories=(WEB,))
 LINUX = ScaleSet("linux", "arc", NOW, 1, "linux", "east-runners", "east-runners", URL, "Running", "0.14.2")
@@ -64,6 +65,7 @@ def restricted(*entries):
 
 CLOSED = replace(EAST, repositories=())
 NO_ROOM = {"wanted": 1, "troubles": trouble("Unschedulable", 500)}
+STARTING = {"wanted": 1, "pending": 1}
 FULL = {"max_runners": 2, "wanted": 2, "running": 2, "busy": 2}
 
 
@@ -132,7 +134,27 @@ CASES = {
     ),
     "a new job": ({"job": held("requested")}, ("created", False, "not queued yet", "")),
     "nothing": ({}, ("queued", False, "waiting for a runner from linux in cluster east", "")),
-    "a runner that starts": ({"sets": [scale_set(wanted=1)]}, ("queued", False, "a runner that is starting", "")),
+    "a runner that starts": ({"sets": [scale_set(**STARTING)]}, ("queued", False, "a runner that is starting", "")),
+    "runners that are only wanted": (
+        {"job": old(200), "run": replace(RUN, changed_at=0), "sets": [scale_set(wanted=9)]},
+        ("queued", True, "(9 runners requested, none created)", "log of the ARC controller"),
+    ),
+    "a runner that starts after a long wait": (
+        {"job": old(600), "run": replace(RUN, changed_at=0), "sets": [scale_set(**STARTING)]},
+        ("queued", True, "longer than a runner takes to start", "get pods"),
+    ),
+    "idle runners outside scale sets": (
+        {
+            "job": old(600, labels=("vm",)),
+            "run": replace(RUN, changed_at=0),
+            "runners": (ListedRunner("vm-1", True, False),),
+        },
+        ("queued", True, "not in a scale set", "team that operates those runners"),
+    ),
+    "runners outside scale sets that are created on demand": (
+        {"job": old(60, labels=("vm",)), "runners": (), "similar": (replace(similar(900), runner="vm-1"),)},
+        ("queued", False, "not in a scale set", ""),
+    ),
     "offers that have ended": (
         {"job": old(1000)},
         ("stranded", True, "stopped offering it", "gh run rerun 7 -R acme/web --failed"),
@@ -245,7 +267,7 @@ CASES = {
         ("blocked", True, "can't run jobs. Cause: the cluster is scaling up", "describe pod"),
     ),
     "wanted runners are not busy runners": (
-        {"sets": [scale_set(max_runners=2, wanted=2, troubles=trouble("ContainerCreating", 20))]},
+        {"sets": [scale_set(max_runners=2, pending=2, wanted=2, troubles=trouble("ContainerCreating", 20))]},
         ("queued", False, "a runner that is starting", ""),
     ),
     "idle runners at the limit": (

@@ -240,7 +240,8 @@ async def test_pods_for_which_nodes_are_added_are_counted_apart_until_they_run()
     world.cluster.replies[EVENTS] = listing("EventList", triggered("b"), triggered("of-another-set"))
     assert reported(await world.after(60)) == {("Pending", NO_ROOM): 1, ("Pending", SCALING_UP): 1}
     reasons = {query["fieldSelector"] for query in world.cluster.asked(EVENTS)}
-    assert reasons == {f"reason={one},involvedObject.kind=Pod" for one in SCALE_UP}
+    selectors = (*(f"reason={one}" for one in SCALE_UP), "involvedObject.name=a")
+    assert reasons == {f"{selector},involvedObject.kind=Pod" for selector in selectors}
     # The node is there and pulls the image.
     images = listing("PodList", pod("a", waiting="ImagePullBackOff"), pod("b", waiting="ContainerCreating"))
     world.cluster.replies[RUNNER_PODS] = images
