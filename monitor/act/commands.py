@@ -62,16 +62,22 @@ def refused(request: Request, code: str, reason: str) -> Request:
     return replace(request, state=RequestState.REFUSED, code=code, answer=reason)
 
 
-def rehearsal_lines(rehearsal: Preview, effect: Effect) -> list[str]:
-    """Describe a planned switch: which members get jobs, what it overrides, its order, and the exact requests."""
-    intent = rehearsal.intent
+def _effect_lines(intent: Intent, effect: Effect) -> list[str]:
+    """Describe what a planned switch does: which members get jobs, and what it overrides."""
     way = "".join(
         f" {word} {', '.join(names)}" for word, names in (("from", intent.source), ("to", intent.target)) if names
     )
-    lines = [
+    return [
         f"{kind_name(intent.kind)} {'for' if intent.kind.routine else 'of'} {', '.join(intent.pools)}{way}",
         *(f"  Warning: {reason}" for reason in intent.overrides),
         *(f"  {line}" for line in reach(effect.loses, effect.gets, effect.cut_off)),
+    ]
+
+
+def _step_lines(rehearsal: Preview) -> list[str]:
+    """Describe how a planned switch is carried out: its scope, its order, and the exact requests."""
+    intent = rehearsal.intent
+    lines = [
         *(f"  Scope: {line}" for line in rehearsal.scope),
         f"Steps: {', then '.join(step_label(step.name) for step in intent.steps)}",
         *(f"  Currently, {state.pool} is {_open_in(state.open)}." for state in intent.states),
@@ -319,9 +325,9 @@ class Commands:
         over = [intent for intent in over if moved & {*intent.pools}]
         if request.dry_run or over or request.arguments.get(REHEARSED):
             # Raises if a new switch can't start, before running ones are ended.
-            rehearsal = await self._rehearsed(switches, over)
+            rehearsal, outline = await self._rehearsed(switches, over)
             if request.dry_run:
-                return replace(request, state=RequestState.DONE, code="ok", answer=rehearsal)
+                return replace(request, state=RequestState.DONE, code="ok", answer=rehearsal, outline=outline)
             _check_plan(request, rehearsal)
         for intent in over:
             await self._executor.cut_short(intent, request.by)
@@ -345,23 +351,29 @@ class Commands:
         await self._executor.take_back(intent, request.by)
         return replace(request, state=RequestState.RUNNING, intent=intent.id, answer=f"Rolling back {intent.id}.")
 
-    async def _rehearsed(self, switches: list[PlannedSwitch], over: Sequence[Intent] = ()) -> str:
+    async def _rehearsed(self, switches: list[PlannedSwitch], over: Sequence[Intent]) -> tuple[str, tuple[str, ...]]:
+        """Return the whole plan, and those of its lines that say what it does."""
         lines = [
             f"{kind_name(intent.kind)} {intent.id} will end without waiting for a job to start." for intent in over
         ]
-        ended = [intent.id for intent in over]
+        outline, ended = list(lines), [intent.id for intent in over]
         for switch in switches:
+            steps: list[str] = []
+            notes: list[str] = []
             if switch.refused is not None:
-                lines.append(f"Can't switch {listed(switch.move.pools)}. {switch.refused}")
+                effects = [f"Can't switch {listed(switch.move.pools)}. {switch.refused}"]
             elif switch.lifts:
                 names = ", ".join(switch.move.pools)
                 where = ", ".join(switch.move.target)
                 what = f"Re-enable {names} in {where} as a standby." if where else f"Resume automation for {names}."
-                lines.append(f"{what} No gates will change.")
+                effects = [f"{what} No gates will change."]
             else:
                 preview = await self._starter.rehearse(switch.move, switch.cause, ended)
-                lines += [*rehearsal_lines(preview, switch.effect), *drills.outlook(self._fleet, preview.intent)]
-        return "\n".join(lines)
+                effects, steps = _effect_lines(preview.intent, switch.effect), _step_lines(preview)
+                notes = drills.outlook(self._fleet, preview.intent)
+            lines += [*effects, *steps, *notes]
+            outline += [*effects, *notes]
+        return "\n".join(lines), tuple(line.strip() for line in outline)
 
     async def _begin_remaining(
         self, request: Request, mine: list[Intent], latest: CycleResult, situation: Situation

@@ -53,6 +53,7 @@ class Request:
         answer: one or more lines of text for the operator.
         code: result code, which decides the CLI's exit code; empty before the answer.
         intent: ids of the resulting intents, separated by blanks; empty for a scheduled request.
+        outline: the lines of a rehearsed switch's ``answer`` that say what it does, without its steps and requests.
     """
 
     id: str
@@ -66,6 +67,7 @@ class Request:
     answer: str = ""
     code: str = ""
     intent: str = ""
+    outline: tuple[str, ...] = ()
 
     @property
     def due_at(self) -> float | None:

@@ -63,9 +63,6 @@ _BUTTONS: Final = {
     Verb.FAILBACK: "Fail back",
 }
 
-_TECHNICAL: Final = ("Scope:", "Steps:")
-"""Where the technical part of a switch's plan begins; see ``act.commands.rehearsal_lines``."""
-
 _STYLE = "\n".join((files("monitor.web") / "static" / name).read_text("utf-8") for name in ("style.css", "act.css"))
 _STYLE_HASH = base64.b64encode(hashlib.sha256(_STYLE.encode()).digest()).decode()
 
@@ -287,7 +284,7 @@ class Actions:
             visit.question,
             notice
             + visit.situation
-            + _plan(plan.answer)
+            + _plan(plan)
             + self._form(visit, button, hidden={"by": visit.by, "plan": digest(plan.answer)})
             + _note(f"This will be logged as {visit.by}. To cancel, close this page."),
         )
@@ -445,17 +442,15 @@ def _impact(offer: Offer) -> str:
     return f'<p class="impact">{escape(offer.impact)}</p>' if offer.impact else ""
 
 
-def _plan(text: str) -> str:
+def _plan(plan: Request) -> str:
     """Return the plan of a dry run: what it does in words, with the steps and their requests collapsed."""
-    effects, in_words = [], True
-    for line in text.splitlines():
-        in_words = (in_words or not line.startswith(" ")) and not line.lstrip().startswith(_TECHNICAL)
-        if in_words:
-            effects.append(line.strip())
-    if len(effects) == len(text.splitlines()):
-        return "".join(map(_paragraph, effects))
-    items = "".join(f"<li>{escape(line[:1].upper() + line[1:])}</li>" for line in effects)
-    return f'<ul class="plan">{items}</ul><details><summary>Steps and API calls</summary>{_lines(text)}</details>'
+    lines = tuple(line.strip() for line in plan.answer.splitlines())
+    # Only the plan of a switch has an outline, and not if the leader is an older version.
+    if not plan.outline or plan.outline == lines:
+        return "".join(map(_paragraph, lines))
+    items = "".join(f"<li>{escape(line[:1].upper() + line[1:])}</li>" for line in plan.outline)
+    steps = f"<details><summary>Steps and API calls</summary>{_lines(plan.answer)}</details>"
+    return f'<ul class="plan">{items}</ul>{steps}'
 
 
 def _notice(text: str) -> str:
