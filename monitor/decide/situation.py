@@ -115,9 +115,7 @@ def adoptions(fleet: Fleet, assessment: Assessment, situation: Situation) -> Ite
         state = observed(pool, assessment.gates)
         if known is None:
             where = f"Active in {listed(state.open)}" if state.open else "No cluster is open"
-            yield Adoption(
-                state, None, f"Started monitoring. {where}." if pool.can_fail_over else "Started monitoring."
-            )
+            yield Adoption(state, None, f"{where}." if pool.can_fail_over else "Started monitoring.")
         elif not lost:
             if state.open and {*state.open} < {*known.open}:
                 yield Adoption(replace(known, epoch=1, open=state.open), 0, f"Now active only in {listed(state.open)}.")

@@ -613,6 +613,7 @@ class HistoryEntry:
         pool: names of the affected pools, separated by ", "; empty for all pools.
         intent: id of the switch; empty if there is none.
         incident: id of the incident, if ``what`` is an ``IncidentEvent``; empty otherwise.
+        code: of the finding behind a change of health or of a decision; empty otherwise.
     """
 
     at: float
@@ -622,6 +623,7 @@ class HistoryEntry:
     intent: str = ""
     by: str = ""
     incident: str = ""
+    code: str = ""
 
     @property
     def pools(self) -> tuple[str, ...]:

@@ -96,7 +96,8 @@ def changes(status: Status, before: Seen, now: Seen) -> tuple[HistoryEntry, ...]
             decision = status.decisions[name]
             repeats = any(finding.sentence == decision.sentence for finding in _confirmed(status, name))
             sentence = f"{title_of(decision.code)}." if repeats else decision.sentence
-            entries.append(HistoryEntry(status.at, name, f"decided {decision.kind.word}", sentence))
+            code = "" if decision.kind is DecisionKind.NONE else decision.code
+            entries.append(HistoryEntry(status.at, name, f"decided {decision.kind.word}", sentence, code=code))
     return tuple(entries)
 
 
@@ -118,16 +119,14 @@ def _findings(verdicts: Mapping[Subject, Verdict]) -> dict[Subject, str]:
 def _verdict_entry(status: Status, subject: Subject, was: Health | None, described: set[str]) -> HistoryEntry:
     """Return the entry for a verdict, and add its finding to those that this cycle has ``described``."""
     verdict = status.assessment.verdicts[subject]
-    why = ""
-    if verdict.finding and verdict.health is not Health.HEALTHY:
-        outranked = f" Also detected: {', '.join(verdict.outranked)}." if verdict.outranked else ""
-        finding = verdict.finding
-        text = f"{finding_title(finding)}." if finding.sentence in described else finding.sentence
-        why = f" {finding.code}: {text}{outranked}"
-        described.add(finding.sentence)
-    pool = pool_of(subject.name)
-    before = "unknown" if was is None else health_name(was.word)
-    return HistoryEntry(status.at, pool, f"{subject} {verdict.health.word}", f"Previously {before}.{why}")
+    pool, what, finding = pool_of(subject.name), f"{subject} {verdict.health.word}", verdict.finding
+    if finding is None or verdict.health is Health.HEALTHY:
+        before = "unknown" if was is None else health_name(was.word)
+        return HistoryEntry(status.at, pool, what, f"Previously {before}.")
+    text = f"{finding_title(finding)}." if finding.sentence in described else finding.sentence
+    outranked = f" Also detected: {', '.join(verdict.outranked)}." if verdict.outranked else ""
+    described.add(finding.sentence)
+    return HistoryEntry(status.at, pool, what, text + outranked, code=finding.code)
 
 
 LastDay = Mapping[str, tuple[Stretch, ...]]

@@ -12,8 +12,6 @@ from monitor.model.switch import IncidentEvent, SwitchKind
 from monitor.model.verdict import Decision
 from monitor.system.terminal import clock
 
-IF_IT_CONTINUES = " if this continues"
-
 _HEALTH = {"failed": "unhealthy", "blind": "unknown"}
 _GATES = {"shut": "closed", "partial": "partly open"}
 _ROLES = {"fenced": "disabled", "shed": "catching up", "never": "not a target"}
@@ -131,9 +129,8 @@ def timed_outlook(sentence: str, at: float | None, now: float) -> str:
     """Return an outlook for a terminal, with its time in the sentence."""
     if at is None:
         return sentence
-    event, condition, rest = sentence.removesuffix(".").partition(IF_IT_CONTINUES)
     when = text.ago(at, now) if at > now else "shortly"
-    return f"{event} {when} ({clock(at)}){condition}{rest}."
+    return f"{sentence.removesuffix('.')} {when} ({clock(at)})."
 
 
 def route(source: Sequence[str], target: Sequence[str]) -> str:

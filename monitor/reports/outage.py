@@ -6,6 +6,7 @@ from monitor.model.records import JobIncident
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
 from monitor.model.text import clock, date, day, duration, quoted
 from monitor.records.incident_text import state_name
+from monitor.records.older_entries import cause_and_remedy
 from monitor.records.overview import incident_doc
 from monitor.reports.report import NOTHING, code, left, names, prose, remarked
 from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals, reruns
@@ -48,19 +49,13 @@ def outage(
     found = _milestones(incident, history, switches, during, involved, (onset, over or now))
     causes = [entry for entry in own if entry.what in _CAUSES]
     parts = [
-        f"# {prose(_cause_and_remedy(causes[-1])[0] if causes else 'Incident')}",
+        f"# {prose(cause_and_remedy(causes[-1])[0] if causes else 'Incident')}",
         _state(own, onset, over, affected, now),
         _to_do(causes[-1] if causes else own[-1], during, pools, over),
         "## Timeline (UTC)\n\n" + _table(ordered(found), onset),
         _switches(during),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
-
-
-def _cause_and_remedy(entry: HistoryEntry) -> tuple[str, str]:
-    """Return the two parts of an entry in which an older version stored the remedy after the cause."""
-    cause, _, remedy = entry.sentence.partition(". ")
-    return cause, remedy
 
 
 def _of_record(
@@ -171,7 +166,7 @@ def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools:
 def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, PoolState], over: float | None) -> str:
     """Return what is left to do after the switches; while none has helped, the way out as it was reported last."""
     lines = _left_by(during, pools)
-    remedy = _cause_and_remedy(newest)[1]
+    remedy = cause_and_remedy(newest)[1]
     if remedy and over is None and not lines:
         lines.insert(0, f"Suggested at {clock(newest.at)}: {remarked(remedy)}")
     if not lines and over is None:

@@ -8,6 +8,7 @@ from monitor.model.signal import Gap, Signal
 from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, Proposal, Step, StepRecord
 from monitor.model.verdict import Evidence, Finding, Health, Verdict
 from monitor.records.alert_names import runbook_path
+from monitor.records.older_entries import in_present_form, without_route
 from monitor.status.schema import (
     EvidenceDoc,
     FindingDoc,
@@ -111,7 +112,7 @@ def switch_doc(intent: Intent) -> SwitchDoc:
         target=list(intent.target),
         automatic=intent.automatic,
         by=intent.by,
-        reason=intent.reason,
+        reason=without_route(intent.reason),
         code=intent.code,
         order=intent.order,
         phase=intent.phase,
@@ -156,9 +157,12 @@ def scheduled_doc(request: Request) -> ScheduledDoc:
     return ScheduledDoc(request.id, request.verb, request.target, request.by, request.at, due_at, reason)
 
 
-def history_doc(entry: HistoryEntry) -> HistoryDoc:
+def history_doc(stored: HistoryEntry) -> HistoryDoc:
     """Return one line of history."""
-    return HistoryDoc(entry.at, entry.pool, entry.what, entry.sentence, entry.intent, entry.by, entry.incident)
+    entry = in_present_form(stored)
+    return HistoryDoc(
+        entry.at, entry.pool, entry.what, entry.sentence, entry.intent, entry.by, entry.incident, entry.code
+    )
 
 
 def _left_behind(left: LeftBehind) -> LeftBehindDoc:

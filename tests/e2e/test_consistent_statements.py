@@ -16,6 +16,7 @@ from monitor.model.request import Request, Verb
 from monitor.notify.collect import alerts_of
 from monitor.records.alert_names import JOBS_STRANDED
 from monitor.records.overview import overview
+from monitor.reports.timeline import is_verdict
 from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
@@ -133,7 +134,7 @@ async def test_history_spells_out_a_cause_once(tmp_path: Path) -> None:
     rig = await settled(tmp_path, pools=["linux", "gpu"], policy={"mode": "observe"})
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(4 * MINUTE)
-    causes = [entry.sentence.partition("RegionDark: ")[2] for entry in await rig.store.history()]
+    causes = [entry.sentence for entry in await rig.store.history() if entry.code == "RegionDark" and is_verdict(entry)]
     assert sum(HOME in cause for cause in causes) == 2, "the cluster, as suspected and as confirmed"
     assert causes.count("Cluster is down.") == 4, "its two members"
 

@@ -20,9 +20,6 @@ const EVENTS = {
   "jobs wait": ["Jobs queuing", "bad"], "jobs run again": ["Jobs running again"],
 };
 
-/** The start of a logged sentence that its label already covers. The last two forms were stored by older versions. */
-const PREAMBLE = /^(?:Previously [a-z]+\. [A-Z]\w+: |Started monitoring\. |proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
-
 export function activity(status) {
   const switches = allSwitches(status);
   const events = merged(status.history, new Set(switches.map((item) => item.id)));
@@ -33,7 +30,7 @@ export function activity(status) {
     switching ? card("Switches", null, switches.length ? switches.map(switchEntry) : empty("No recent switches.")) : null,
     card("Events", null, shown.length ? eventList("Events", shown) : empty("No recent events."),
       shown.length < status.history.length ? fold("log", `Full log (${status.history.length})`, () =>
-        eventList("Full log", status.history.map((item) => ({ ...item, pools: [item.pool] })), true), { class: "entry" }) : null),
+        eventList("Full log", status.history.map((item) => ({ ...item, pools: [item.pool] }))), { class: "entry" }) : null),
   ];
 }
 
@@ -56,11 +53,11 @@ function switchEvent(what) {
   return Object.hasOwn(SWITCH, kind) ? `${SWITCH[kind]} ${term(OUTCOME, outcome)[0].toLowerCase()}`.trim() : null;
 }
 
-function eventList(name, events, full = false) {
+function eventList(name, events) {
   return h("ol", { class: "events", "aria-label": name }, events.map((item) => h("li", {},
     quiet(stamp(item.at)),
     h("strong", {}, listed(item.pools.map((pool) => pool || "All pools"), 2)),
-    h("span", {}, badge(label(item.what)), " ", withCode(full ? item.sentence : item.sentence.replace(PREAMBLE, "")),
+    h("span", {}, badge(label(item.what)), " ", withCode(item.sentence),
       item.by ? quiet(` (${item.by})`) : null, item.incident ? [" ", h("a", { href: `/incidents/${item.incident}` }, "Incident")] : null))));
 }
 
@@ -69,15 +66,21 @@ function merged(history, switches) {
   const kept = [];
   for (const item of history) {
     if (switches.has(item.intent) || IMPLIED.includes(item.what)) continue;
-    const core = (item.pool ? item.sentence.replaceAll(item.pool, "") : item.sentence).replace(/\d+/g, "");
-    const same = core && kept.find((other) =>
-      Math.abs(other.at - item.at) < SAME_EVENT_WITHIN && other.core && (other.core.endsWith(core) || core.endsWith(other.core)));
+    const same = kept.find((other) => Math.abs(other.at - item.at) < SAME_EVENT_WITHIN && sameEvent(item, other));
     if (!same) {
-      kept.push({ ...item, core, pools: [item.pool] });
+      kept.push({ ...item, pools: [item.pool] });
       continue;
     }
     if (!same.pools.includes(item.pool)) same.pools.push(item.pool);
-    if (core.length > same.core.length) Object.assign(same, { core, what: item.what, sentence: item.sentence });
+    // Only one of the entries spells out the cause.
+    if (item.sentence.length > same.sentence.length) Object.assign(same, { what: item.what, sentence: item.sentence });
   }
   return kept;
+}
+
+/** Return whether two entries report one event. A decision repeats the change of health that has its code. */
+function sameEvent(one, other) {
+  const sameLabel = label(one.what)[0] === label(other.what)[0];
+  if (!one.code || !other.code) return sameLabel && one.sentence === other.sentence;
+  return one.code === other.code && (sameLabel || [one, other].some(({ what }) => what.startsWith("decided ")));
 }

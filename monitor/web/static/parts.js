@@ -93,8 +93,7 @@ export function withCode(text) {
 /** Return what happens next to a pool, with its time. */
 export function outlook({ sentence, at }) {
   if (at === null) return withCommands(sentence);
-  const [, what, condition = ""] = /^(.*?)( if this continues.*)?$/s.exec(sentence.replace(/\.$/, ""));
-  return [withCommands(what), " ", h("strong", {}, due(at)), condition, "."];
+  return [withCommands(sentence.replace(/\.$/, "")), " ", h("strong", {}, due(at)), "."];
 }
 
 /** Return the steps of a remedy: sentences, and commands to copy. */

@@ -41,7 +41,7 @@ function took(item) {
 function details(item) {
   return [
     facts([
-      ["Reason", item.reason.replace(/^move \S+ from \S+ to \S+: /, "")],
+      ["Reason", item.reason],
       ["Started by", item.automatic ? "arc-monitor (automatic)" : item.by],
       item.pools.length > 3 && ["Pools", listed(item.pools, 100)],
       item.note && ["Note", item.note],

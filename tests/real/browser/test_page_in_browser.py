@@ -22,7 +22,6 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import COMMANDS
 from monitor.model.verdict import Subject, SubjectKind
-from monitor.status.outlook import IF_IT_CONTINUES
 from monitor.store.sqlite import SqliteStore
 from monitor.web.auth import AccessRules
 
@@ -267,25 +266,24 @@ def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser,
     assert page.evaluate("navigator.clipboard.readText()") == commands[1]
 
 
-def test_outlook_puts_its_time_before_the_condition(browser: Browser, site: WebServer) -> None:
+def test_outlook_ends_with_its_time(browser: Browser, site: WebServer) -> None:
     site.show(healthy())
     render = """async (sentence) => {
       const [{ outlook }, { h }, { now }] = await Promise.all(
         ["parts", "dom", "time"].map((name) => import(`/static/${name}.js`)));
       return h("p", {}, outlook({ sentence, at: now() + 210 })).textContent;
     }"""
-    text = visit(browser, site).evaluate(render, f"Failover will start{IF_IT_CONTINUES}.")
-    assert text == f"Failover will start in 3m{IF_IT_CONTINUES}."
+    text = visit(browser, site).evaluate(render, "If this continues, failover will start.")
+    assert text == "If this continues, failover will start in 3m."
 
 
-@pytest.mark.parametrize("lead", ["Previously healthy. Xy:", "was healthy: Xy:"], ids=["current", "older version"])
-def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: WebServer, lead: str) -> None:
+def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: WebServer) -> None:
     now, pools = time.time(), ("linux-x64", "gpu-a100")
     entries = [
         HistoryEntry(now - 5.0, "", "rescue begun", "kim re-runs acme/web#1", by="kim"),
-        *(HistoryEntry(now - 20.0, name, "decided alert", f"{name}: no runner for 63s") for name in pools),
+        *(HistoryEntry(now - 20.0, name, "decided alert", "No runner.", code="Xy") for name in pools),
         *(
-            HistoryEntry(now - 21.0, name, f"member {name}@east-1 failed", f"{lead} {name}: no runner for 61s")
+            HistoryEntry(now - 21.0, name, f"member {name}@east-1 failed", f"{name}: no runner for 61s", code="Xy")
             for name in pools
         ),
         HistoryEntry(now - 60.0, "linux-x64", "decided none", "nothing to do"),

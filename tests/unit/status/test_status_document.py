@@ -67,7 +67,7 @@ def test_corrupt_gzip_is_rejected(damage: Callable[[bytes], bytes]) -> None:
     ("sample", "pool", "words", "after"),
     [
         (samples.all_healthy, "linux-x64", "No action needed", None),
-        (samples.suspect, "linux-x64", "Failover from east-1 to west-1 will start if this continues", 70.0),
+        (samples.suspect, "linux-x64", "If this continues, failover from east-1 to west-1 will start.", 70.0),
         (samples.blocked, "linux-x64", "from east-1 to west-1 is blocked. west-1: no listener pod for 12m.", None),
         (samples.proposed, "gpu-a100", "approve p-01", 1740.0),
         (samples.switching, "linux-x64", "Step 3 of 4: closing east-1", None),
