@@ -131,6 +131,8 @@ class Finding:
         impact: whether the evidence includes user impact (jobs are queued or stuck) or total loss.
         traits: of its rule; ``family`` likewise.
         cause: a few words for the first line of a notification; empty if the rule's title names the cause.
+        summary: ``sentence`` without the pool and its numbers, for an incident, which counts the jobs of all its pools
+            itself; empty if ``sentence`` counts no jobs.
     """
 
     code: str
@@ -147,6 +149,7 @@ class Finding:
     traits: Trait = Trait.NONE
     family: str = ""
     cause: str = ""
+    summary: str = ""
 
     @property
     def paths(self) -> frozenset[Path]:

@@ -5,13 +5,22 @@ from dataclasses import dataclass
 
 from monitor.assess import RULES
 from monitor.model.fleet import Member, Pool
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import Cause, PoolJobs
+from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.text import one_line
-from monitor.model.verdict import Finding, Health, Subject, SubjectKind
+from monitor.model.verdict import Finding, Health, Subject, SubjectKind, Trait
 from monitor.records.alert_names import finding_title, is_chore
 
 JOBS_FAIL = "JobsFail"
+_SAME_FAULT = "SameFaultEverywhere"
+
+PAST_AFTER = 60.0
+"""Seconds without its finding after which a cause counts as past. A single reading may miss it."""
+
+_CATCHES_UP_FOR = 300.0
+"""Seconds after a cause was last seen in which a scale set that starts jobs slowly is taken to be catching up."""
 
 _CODES = [rule.code for rule in RULES]
 SYMPTOMS = frozenset({"", *_CODES[_CODES.index("Unexplained") :]})
@@ -54,15 +63,45 @@ def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
     began = finding.since if finding is not None and finding.since is not None else status.at
     failing = finding is not None and finding.code == JOBS_FAIL
     since = jobs.waiting[0].since if jobs.waiting and not failing else min(began, status.at)
-    return Harm(pool, jobs, since, members, finding, stored_cause(finding, status.at))
+    return Harm(pool, jobs, since, members, finding, stored_cause(finding, status))
 
 
-def stored_cause(finding: Finding | None, now: float) -> Cause:
+def stored_cause(finding: Finding | None, status: Status) -> Cause:
     """Return the form in which an incident keeps a finding that is seen now."""
     if finding is None:
         return Cause()
     wide = finding.subject.kind in {SubjectKind.CLUSTER, SubjectKind.GITHUB}
-    return Cause(finding.code, finding_title(finding), one_line(finding.sentence)[:_LONGEST], wide, now)
+    title, sentence = finding_title(finding), finding.summary or finding.sentence
+    if shared := _shared_problem(finding, status):
+        title, sentence = finding_title(shared), f"{shared.summary or shared.sentence} {sentence}"
+    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at)
+
+
+def _shared_problem(finding: Finding, status: Status) -> Finding | None:
+    """Return the problem itself for the finding that only says that several clusters have the same one."""
+    if finding.code != _SAME_FAULT:
+        return None
+    verdicts = (status.assessment.member(member.name) for member in status.fleet.pools[finding.subject.name].members)
+    own = (one for verdict in verdicts for one in verdict.findings if one.subject.kind is not SubjectKind.POOL)
+    return next((one for one in own if not is_chore(one.code)), None)
+
+
+def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
+    """Return an incident's cause after a cycle with this finding.
+
+    After a repair, the backlog has symptoms of its own: the controller is back, and now pods are being created. Such a
+    symptom replaces the known cause only if it lasts.
+    """
+    if finding is None:
+        return known
+    seen = stored_cause(finding, status)
+    if known.code in SYMPTOMS or seen.title == known.title:
+        return seen
+    if finding.code in SYMPTOMS:
+        return known
+    stalled = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).service is Service.STALLED
+    lasts = status.at - (known.seen_at or 0.0) > (PAST_AFTER if stalled else _CATCHES_UP_FOR)
+    return seen if lasts or Trait.SYMPTOM not in finding.traits else known
 
 
 def _cause(status: Status, pool: Pool, members: Iterable[Member]) -> Finding | None:

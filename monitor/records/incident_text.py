@@ -5,12 +5,9 @@ from collections.abc import Sequence
 from monitor.model.losses import by_cause, causes_text
 from monitor.model.records import Impact, IncidentState, JobIncident
 from monitor.model.text import count, full_stop, listed, name_list, span
-from monitor.records.causes import JOBS_FAIL
+from monitor.records.causes import JOBS_FAIL, PAST_AFTER
 
 CAUSE_UNKNOWN = "The cause is still unknown."
-
-_PAST_AFTER = 60.0
-"""Seconds without its finding after which a cause is described as past. A single reading may miss it."""
 
 _STATES = {
     IncidentState.ONGOING: "Ongoing",
@@ -63,8 +60,11 @@ def cause_sentence(incident: JobIncident) -> str:
     cause = incident.cause
     if not cause.code:
         return "The cause is unknown." if incident.resolved else CAUSE_UNKNOWN
-    if cause.seen_at is not None and incident.updated_at - cause.seen_at > _PAST_AFTER:
+    if cause.seen_at is not None and incident.updated_at - cause.seen_at > PAST_AFTER:
         return f"Earlier problem: {full_stop(cause.title)}"
+    # Its sentence counts the failures of one pool.
+    if cause.code == JOBS_FAIL and len(incident.pools) > 1:
+        return full_stop(cause.title)
     return cause.sentence
 
 

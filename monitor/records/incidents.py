@@ -31,9 +31,9 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, SwitchKind, incident_id
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
-from monitor.records.causes import JOBS_FAIL, SYMPTOMS, Harm, harm_of
+from monitor.records.causes import JOBS_FAIL, SYMPTOMS, Harm, harm_of, newer_cause
 from monitor.records.jobs import BEHIND, open_clusters
-from monitor.records.mitigation import with_present_cause
+from monitor.records.mitigation import with_confirmed_cause, with_present_cause
 from monitor.records.sampling import CycleSamples
 from monitor.records.urgency import needs_operator, next_step
 
@@ -165,11 +165,11 @@ class IncidentTracker:
             severity=self._severity(incident, own, status),
         )
         if own:
-            return _ongoing(advanced, own, status)
+            return with_confirmed_cause(_ongoing(advanced, own, status), members, status)
         state = _quiet_state(pools, self._clear_since)
         advanced = replace(advanced, state=state, next_step=_QUIET_STEPS[state])
         if advanced.jobs_wait:
-            return advanced
+            return with_confirmed_cause(advanced, members, status)
         advanced = with_present_cause(advanced, members, lost, status)
         return replace(advanced, cause_gone_at=now) if incident.resolved and advanced.closed else advanced
 
@@ -253,7 +253,7 @@ def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> Jo
         state=IncidentState.ONGOING,
         affected_at=status.at,
         clusters=_with(incident.clusters, clusters),
-        cause=incident.cause if only_backlog or not worst.cause.code else worst.cause,
+        cause=newer_cause(incident.cause, worst.finding, status),
         next_step=next_step(status, harms),
         cause_remains=False,
     )

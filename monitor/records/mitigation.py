@@ -9,9 +9,9 @@ from monitor.model.records import Cause, JobIncident, UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import Fence, SwitchKind
 from monitor.model.text import quoted
-from monitor.model.verdict import Finding, Health, Verdict
+from monitor.model.verdict import Finding, Health, SubjectKind, Verdict
 from monitor.records.alert_names import is_chore
-from monitor.records.causes import SYMPTOMS, stored_cause
+from monitor.records.causes import SYMPTOMS, newer_cause
 from monitor.records.urgency import first_step, rerun_step
 
 
@@ -39,8 +39,16 @@ def with_present_cause(
         step = _return_step((untested or members)[0], status)
     else:
         return replace(incident, cause_remains=False)
-    cause = stored_cause(finding, status.at) if finding else incident.cause
+    cause = newer_cause(incident.cause, finding, status)
     return replace(incident, cause_remains=True, cause=cause, next_step=rerun_step(lost) or step)
+
+
+def with_confirmed_cause(incident: JobIncident, members: Sequence[Member], status: Status) -> JobIncident:
+    """Return an incident whose jobs still wait with its cause as it is now, also if they wait in another cluster."""
+    if incident.cause.seen_at == status.at:
+        return incident
+    finding = _present_finding(incident.cause, [status.assessment.member(member.name) for member in members])
+    return replace(incident, cause=newer_cause(incident.cause, finding, status))
 
 
 def _present_finding(cause: Cause, verdicts: Sequence[Verdict]) -> Finding | None:
@@ -54,7 +62,7 @@ def _present_finding(cause: Cause, verdicts: Sequence[Verdict]) -> Finding | Non
     if same := next((finding for finding in findings if finding.code == cause.code), None):
         return same
     failed = (finding for finding in findings if finding.health is Health.FAILED)
-    return next((one for one in failed if cause.code in SYMPTOMS or stored_cause(one, 0.0).wide), None)
+    return next((one for one in failed if cause.code in SYMPTOMS or one.subject.kind is SubjectKind.CLUSTER), None)
 
 
 def _failover_fence(member: Member, status: Status) -> Fence | None:

@@ -18,7 +18,7 @@ from monitor.model.records import IncidentState, JobIncident
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
-from monitor.model.text import count, full_stop, name_list, span
+from monitor.model.text import count, full_stop, name_list, span, span_ago
 from monitor.model.verdict import (
     BlockCode,
     Decision,
@@ -33,13 +33,13 @@ from monitor.model.verdict import (
 )
 from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
-from monitor.records.incident_text import incident_title
+from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
 from monitor.records.overview import open_incidents
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity
 from monitor.status.schema import HeadlineDoc
-from monitor.status.stranded import with_stranded_jobs
+from monitor.status.stranded import outranks_stranded_jobs, with_stranded_jobs
 
 T = TypeVar("T")
 
@@ -63,9 +63,46 @@ _ATTENTION = {"ok": NO_ATTENTION, "busy": NO_ATTENTION, "warn": WORKING_HOURS, "
 
 
 def headline(status: Status) -> HeadlineDoc:
-    """Return the most important message of a cycle, including stranded jobs."""
-    found = with_stranded_jobs(_general(status), status)
+    """Return the most important message of a cycle, including stranded jobs.
+
+    The state of the fleet decides how urgent it is. While jobs are held up, the words are those of their incident.
+    """
+    general = _general(status)
+    incident = _leading_incident(general, status)
+    if incident is not None:
+        general = _in_words_of(incident, general, status)
+    found = with_stranded_jobs(general, status)
     return structs.replace(found, attention=_attention(found, status))
+
+
+def _leading_incident(general: HeadlineDoc, status: Status) -> JobIncident | None:
+    """Return the worst ongoing incident; None if there is none, or only stranded jobs are left of it."""
+    for incident in _ongoing(status):
+        # The headline for stranded jobs has their exact number, and says what their re-runs wait for.
+        only_stranded = 0 < incident.impact.stranded == incident.impact.queued
+        if not only_stranded or outranks_stranded_jobs(general):
+            return incident
+    return None
+
+
+def _in_words_of(incident: JobIncident, general: HeadlineDoc, status: Status) -> HeadlineDoc:
+    """Return the headline with an incident's impact, cause and next step, and with what the daemon is doing."""
+    sentences = [cause_sentence(incident), response_sentence(incident)]
+    github = _github(status) if incident.clusters else None  # without clusters, GitHub is the cause
+    if own := _observer(status) or _unconfigured(status) or _running(status) or github or _automation_stopped(status):
+        sentences += [f"{own.title}.", own.sentence]
+    if others := len(_ongoing(status)) - 1:
+        sentences.append(f"{count(others, 'other incident is', 'other incidents are')} ongoing.")
+    calm = general.level == "ok"
+    return structs.replace(
+        general,
+        level="warn" if calm else general.level,
+        whose=US if calm else general.whose,
+        title=incident_title(incident),
+        sentence=" ".join(filter(None, sentences)),
+        incident=incident.id,
+        next_step=incident.next_step,
+    )
 
 
 def _attention(found: HeadlineDoc, status: Status) -> str:
@@ -192,8 +229,8 @@ def _github(status: Status) -> HeadlineDoc | None:
     worst = max(unhealthy, key=lambda verdict: verdict.health)
     if all(verdict.seen is Health.HEALTHY for verdict in unhealthy):
         title = f"GitHub is recovering{_and(jobs_of(status, status.fleet.pools, ''))}"
-        why = f"{_recovery_progress(status, unhealthy)} Automatic failover is on hold until then."
-        return HeadlineDoc("warn", GITHUB, title, why, NO_ATTENTION)
+        on_hold = " Automatic failover is on hold until then." if status.fleet.can_fail_over else ""
+        return HeadlineDoc("warn", GITHUB, title, _recovery_progress(status, unhealthy) + on_hold, NO_ATTENTION)
     back = f"GitHub ({worst.subject.name}) is responding again. Waiting to confirm that it is stable."
     why = worst.finding.sentence if worst.finding else back
     if worst.health is Health.BLIND:
@@ -253,7 +290,8 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
     pools = _distinct(one.pool.name for one in serving)
     finding = serving[0].verdict.finding
     why = finding.sentence if finding else ""
-    nowhere = [name for name in pools if len(status.fleet.pools[name].members) == _count_of(name, failed)]
+    movable = _distinct(one.pool.name for one in serving if one.pool.can_fail_over)
+    nowhere = [name for name in movable if len(status.fleet.pools[name].members) == _count_of(name, failed)]
     if nowhere:
         saved = all(status.fleet.pools[name].last_resort and _leaves_by_itself(status, name) for name in pools)
         flows = (status.assessment.flows.get(member_name(one.pool.name, one.cluster)) for one in serving)
@@ -294,7 +332,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     hosted = any(HOSTED in state.open for state in states)
     if moved and not hosted and all(one.verdict.seen is Health.HEALTHY for one in failed):
         left = name_list(_distinct(one.cluster for one in failed))
-        why = f"No problem is visible in {left} now, but it isn't tested until it has run a job."
+        why = f"{left} looks healthy again, but hasn't run a job yet."
     if moved:
         jobs = jobs_of(status, pools)
         moved_to = f"{name_list(pools)} failed over to {serving}"
@@ -351,7 +389,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
         return found
     oldest = status.at - min(job.since for job in jobs)
     why = f"At least {count(len(jobs), 'job')} queued, oldest {span(oldest)}. "
-    why += _pod_reason(status, names) or "The cause is still unknown."
+    why += _pod_reason(status, names) or CAUSE_UNKNOWN
     problem = "Jobs aren't starting" if stalled else "Jobs are starting slowly"
     title = f"{problem}: {_places([verdict.subject for verdict in verdicts])}"
     return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
@@ -375,7 +413,7 @@ def _queued(status: Status) -> HeadlineDoc | None:
     incident = next((one for one in _ongoing(status) if late.intersection(one.open_pools)), None)
     if incident is None:
         return None
-    return HeadlineDoc("warn", US, incident_title(incident), incident.cause.sentence or "The cause is still unknown.")
+    return HeadlineDoc("warn", US, incident_title(incident), cause_sentence(incident))
 
 
 def _queue_unknown(status: Status) -> HeadlineDoc | None:
@@ -517,9 +555,7 @@ def _no_data(status: Status) -> HeadlineDoc | None:
     window = status.fleet.thresholds.serving_window
     new = any(status.at - item.seen_since < item.confirm_after + window for item in blind)
     attention = NO_ATTENTION if new else ""
-    why = first.finding.sentence if first.finding else "Missing data alone never triggers a failover."
-    if not first.finding and first.unknown:
-        why = f"{full_stop(_capitalized(first.unknown[0]))} {why}"
+    why = _why_no_data(status, first)
     what = "No data" if any(item.health is Health.BLIND for item in blind) else "No recent data"
     if standbys := _only_standbys(status, blind):
         pools = _distinct(pool_of(subject.name) for subject in standbys)
@@ -531,6 +567,15 @@ def _no_data(status: Status) -> HeadlineDoc | None:
     subjects = _outermost([verdict.subject for verdict in blind])
     title = f"{what} from {name_list([_subject(subject) for subject in subjects])}"
     return HeadlineDoc("blind", OBSERVER, title, why, attention)
+
+
+def _why_no_data(status: Status, verdict: Verdict) -> str:
+    if verdict.finding is not None:
+        return verdict.finding.sentence
+    sentences = [full_stop(_capitalized(fact)) for fact in verdict.unknown[:1]]
+    if status.fleet.can_fail_over:
+        sentences.append("Missing data alone never triggers a failover.")
+    return " ".join(sentences)
 
 
 def _outermost(subjects: Sequence[Subject]) -> list[Subject]:
@@ -642,11 +687,19 @@ def _rerouted(status: Status) -> HeadlineDoc | None:
     else:
         return None
     pools = [state.pool for state in shedding or overflowing]
-    kinds = {SwitchKind.SHED, SwitchKind.OVERFLOW}
-    began = (one for one in reversed(status.switches) if one.kind in kinds and pools[0] in one.pools)
-    why = _pod_reason(status, relieved) or next((full_stop(one.reason) for one in began if one.reason), "")
+    why = _pod_reason(status, relieved) or _reason_of_reroute(status, pools[0])
     title += _and(jobs_of(status, pools, ""))
     return HeadlineDoc("warn", US, title, f"{why} {outlook}".strip(), NO_ATTENTION)
+
+
+def _reason_of_reroute(status: Status, pool: str) -> str:
+    """Return why a pool's newest overflow or shedding began. It has its age, because it may no longer be true."""
+    kinds = {SwitchKind.SHED, SwitchKind.OVERFLOW}
+    reroutes = (one for one in status.switches if one.kind in kinds and pool in one.pools and one.reason)
+    newest = max(reroutes, key=lambda one: one.created_at, default=None)
+    if newest is None:
+        return ""
+    return f"Reason when it began, {span_ago(status.at - newest.created_at)}: {full_stop(newest.reason)}"
 
 
 def _untested(status: Status) -> HeadlineDoc | None:
@@ -689,7 +742,9 @@ def _healthy_summary(status: Status) -> str:
     chores = sum(chore.severity is not Severity.INFO for chore in status.records.checklist)
     sentences = [
         f"{count(pools, 'pool')} in {count(clusters, 'cluster')}.",
-        "GitHub is reachable.",
+        "GitHub is reachable."
+        if status.fleet.connections
+        else "Only the clusters are monitored, because there is no GitHub token.",
         f"{count(chores, 'item')} on the checklist." if chores else "No action needed.",
     ]
     if not status.leader:

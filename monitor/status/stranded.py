@@ -24,6 +24,11 @@ def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     return _with_jobs(headline, status, owed=len(status.owed))
 
 
+def outranks_stranded_jobs(headline: HeadlineDoc) -> bool:
+    """Return whether a headline says that new jobs can't run either, or that this can't be seen."""
+    return headline.level in {"bad", "blind"}
+
+
 def _with_jobs(headline: HeadlineDoc, status: Status, owed: int) -> HeadlineDoc:
     records = status.records.jobs.values()
     stranded = [job for record in records for job in record.stranded]
@@ -87,11 +92,13 @@ def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
     """Return one headline with both messages."""
     attention = max(general.attention, own.attention, key=["none", "working hours", "now"].index)
     remedy = general.remedy or own.remedy
-    if general.level in {"bad", "blind"} or (general.attention == "now" and own.level != "bad"):
-        sentence = f"{general.sentence} {own.title}.".strip()
-        return structs.replace(general, sentence=sentence, attention=attention, remedy=remedy)
-    rest = "" if general.level == "ok" else f"{general.title}. {general.sentence}"
+    appended = structs.replace(general, sentence=f"{general.sentence} {own.title}.".strip(), remedy=remedy)
+    if outranks_stranded_jobs(general) or (general.attention == "now" and own.level != "bad"):
+        return structs.replace(appended, attention=attention)
     attention = attention if own.level == "bad" else own.attention
+    if general.incident:  # its count includes the stranded jobs
+        return structs.replace(appended, level=own.level, whose=own.whose, attention=attention)
+    rest = "" if general.level == "ok" else f"{general.title}. {general.sentence}"
     return structs.replace(own, sentence=f"{own.sentence} {rest}".strip(), attention=attention, remedy=remedy)
 
 

@@ -1,4 +1,4 @@
-"""Open incidents and the checklist as lines for a terminal."""
+"""Open and mitigated incidents and the checklist as lines for a terminal."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -15,16 +15,21 @@ _COMMAND = re.compile(r"(.*?)\s*`([^`]+)`")
 def incident_lines(incident: IncidentDoc, detail: int) -> Iterator[Line]:
     """Yield an incident's impact and cause; with ``detail`` 1 also its command, with 2 everything."""
     style = _STYLES.get(incident.severity, "") if incident.state == "ongoing" else ""
-    state = _STATES.get(incident.state, f", {incident.state}")
+    state = ", mitigated" if incident.mitigated else _STATES.get(incident.state, f", {incident.state}")
     yield Line(incident.title, lead="! ", style=style or "bold")
     yield Line(f"{incident.cause_title}. Duration: {span(incident.duration)}{state}.", indent=2)
     if detail > 1:
-        yield Line(incident.impact.sentence, indent=2)
+        yield Line(f"{incident.impact.sentence} {incident.response}".rstrip(), indent=2)
     found = _COMMAND.fullmatch(incident.next_step)
     if detail > 1:
         yield Line(found[1] if found else incident.next_step, indent=2, lead="Next: ")
     if detail and found:
         yield Line(found[2], indent=2, lead="$ ", style="bold", whole=True)
+
+
+def leading_incident_lines(incident: IncidentDoc) -> Iterator[Line]:
+    """Yield what the headline leaves out of the incident that it describes."""
+    yield Line(f"Duration: {span(incident.duration)}. {incident.impact.sentence}")
 
 
 def checklist_lines(checklist: Sequence[ChoreDoc], most: int | None = None) -> Iterator[Line]:

@@ -26,7 +26,7 @@ from monitor.records.wording import (
 )
 from monitor.status.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc, shown_role
 from monitor.system.terminal import GAP, ROOM, Line, Listing, clock, date, page, rule
-from monitor.terminal.problems import checklist_lines, incident_lines
+from monitor.terminal.problems import checklist_lines, incident_lines, leading_incident_lines
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
 LEGEND = "! = differs from the desired state   ? = no data"
@@ -86,6 +86,7 @@ class _Screen:
         self._stale = stale
         self._every = every
         self._problems = document.overview or OverviewDoc()
+        self._incidents = [*self._problems.incidents, *self._problems.mitigated]
         self._rows = {row.name: row for row in self._problems.pools}
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
@@ -93,8 +94,9 @@ class _Screen:
         pools = sorted(document.pools, key=_urgency)
         if self._every or len(pools) <= _SMALL or width > _WIDEST:
             # The headline has the only incident's command already.
-            detail = 0 if document.headline.remedy and len(self._problems.incidents) == 1 else 2
-            problems = self._problem_lines(width, detail=detail, chores=None if self._every else _CHORES)
+            detail = 0 if document.headline.remedy and len(self._incidents) == 1 else 2
+            chores = None if self._every else _CHORES
+            problems = self._problem_lines(width, detail=detail, chores=chores, below_headline=True)
             yield Group(*_headline(document, self._stale), *problems, self._table(pools), Text())
             yield Group(*_forecasts(document), *_footer(document), Text(MORE, style="dim"))
             return
@@ -126,14 +128,18 @@ class _Screen:
         rest = Text(f"{count(len(pools), 'pool')}: {len(inside)} in an incident, {others}.")
         for detail in (2, 1, 0):
             yield Group(*head, *self._problem_lines(width, detail=detail, chores=_CHORES), rest, *end)
-        for most in range(min(len(incidents), room), 0, -1):
+        for most in range(min(len(self._incidents), room), 0, -1):
             yield Group(*head, *self._problem_lines(width, detail=0, chores=1, most=most), rest, *end)
 
-    def _problem_lines(self, width: int, *, detail: int, chores: int | None, most: int | None = None) -> list[Text]:
+    def _problem_lines(
+        self, width: int, *, detail: int, chores: int | None, most: int | None = None, below_headline: bool = False
+    ) -> list[Text]:
         if self._stale:
             return []
-        incidents = self._problems.incidents
-        lines = [line for incident in incidents[:most] for line in incident_lines(incident, detail)]
+        incidents, lines = self._incidents, list[Line]()
+        for incident in incidents[:most]:
+            leads = below_headline and incident.id == self._document.headline.incident
+            lines += leading_incident_lines(incident) if leads else incident_lines(incident, detail)
         if most is not None and most < len(incidents):
             lines.append(Line(f"... and {count(len(incidents) - most, 'more incident')}"))
         parts = (lines, list(checklist_lines(self._problems.checklist, chores)))
@@ -193,7 +199,7 @@ class _History:
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         columns = ("Time", "Pool", "Event", "By", "Switch", "Details")
         rows = [
-            (date(entry.at), entry.pool or "all pools", event_name(entry.what), entry.by, entry.intent, entry.sentence)
+            (date(entry.at), entry.pool or "all pools", event_name(entry.what), entry.by, entry.intent, _details(entry))
             for entry in self._entries
         ]
         short = sum(max(map(len, column)) + len(GAP) for column in list(zip(columns, *rows, strict=True))[:-1])
@@ -209,9 +215,13 @@ class _History:
         table.add_column("Event", overflow="fold")
         for entry, (when, pool, *_) in zip(self._entries, rows, strict=True):
             source = ", ".join(filter(None, (entry.by and f"by {entry.by}", entry.intent)))
-            what = event_name(entry.what) + (f" ({source})" if source else "") + f". {entry.sentence}"
+            what = event_name(entry.what) + (f" ({source})" if source else "") + f". {_details(entry)}"
             table.add_row(Text(when.replace(" / ", "\n")), _cell(pool), _cell(what))
         yield table
+
+
+def _details(entry: HistoryDoc) -> str:
+    return f"{entry.code}: {entry.sentence}" if entry.code else entry.sentence
 
 
 def _headline(document: StatusDocument, stale: str) -> list[RenderableType]:
@@ -220,6 +230,9 @@ def _headline(document: StatusDocument, stale: str) -> list[RenderableType]:
         return [Text.assemble(("Out of date", _STYLES["bad"]), f"  {plain(stale)}"), Text()]
     title, sentence = (plain(head.title), _STYLES.get(head.level, "")), plain(head.sentence)
     when = _WHEN.get(head.attention, "")
+    if head.incident:
+        step = Text(f"Next: {plain(head.remedy or head.next_step)}", style="bold")
+        return [Text.assemble(title), Text(f"{sentence}{when}"), step, Text()]
     if head.remedy:
         return [Text.assemble(title), Text(plain(head.remedy), style="bold"), Text(f"{sentence}{when}"), Text()]
     return [Text.assemble(title, f"  {sentence}{when}"), Text()]

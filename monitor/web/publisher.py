@@ -91,6 +91,7 @@ def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str
             f"<p>{with_commands(top.remedy)}</p>" if top.remedy else "",
             f'<p><a href="{ACT}">{TAKE_ACTION}</a></p>' if top.remedy and acts else "",
             f"<p>{escape(top.sentence)}</p>",
+            f"<p>{with_commands(top.next_step)}</p>" if top.next_step and not top.remedy else "",
             f"<p><strong>{_ATTENTION[top.attention]}</strong></p>",
             f'<p class="quiet">As of {date(found.at)}. {_NOT_LIVE}</p>',
         ]

@@ -62,7 +62,7 @@ async def test_drain_turns_the_daemons_fence_into_an_operators(tmp_path):
     rig.world.faults.start("runners_pending", cluster=AWAY)
     shown = document(await rig.run(180))
     assert rig.serving() == {AWAY}
-    assert f"{HOME} is closed but looks usable" in shown.headline.title
+    assert f"{HOME} is closed but looks usable" in shown.headline.remedy
     assert f"`arc-monitor resume linux@{HOME}`" in shown.headline.remedy
     await request(rig, "resume", target=f"linux@{HOME}")
     assert HOME in rig.serving()
@@ -74,7 +74,7 @@ async def test_paused_pool_names_the_closed_member_and_the_command_opens_it(tmp_
     rig.world.faults.start("runners_pending", cluster=AWAY)
     shown = document(await rig.run(120))
     command = f"`arc-monitor switchover linux --overflow --to {HOME}`"
-    assert f"{HOME} is closed but looks usable" in shown.headline.title
+    assert f"{HOME} is closed but looks usable" in shown.headline.remedy
     assert command in shown.headline.remedy
     assert command in shown.pools[0].decision.remedy
     await request(rig, "overflow", target="linux", to=HOME)

@@ -21,8 +21,9 @@ async def test_lost_region_leads_the_headline_and_is_not_called_low_urgency_befo
         verdict = status.assessment.verdicts[LOST]
         if verdict.finding is not None and verdict.health is not Health.FAILED and not status.running:
             found = headline(status)
-            shown[found.title, found.attention] = None
+            # Once a job is queued, the title counts it, and the sentence names the cause.
+            shown[found.sentence.partition(". ")[0] if found.incident else found.title, found.attention] = None
 
     # The standby is still recovering from its installation when the region is lost.
     await play(named("F1"), tmp_path, look=collect)
-    assert list(shown) == [("No data from eu-west", "none"), ("Cluster is down: eu-west (unconfirmed)", "none")]
+    assert list(shown) == [("No data from eu-west", "none"), ("Cluster eu-west (region eu) is down", "none")]

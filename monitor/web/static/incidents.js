@@ -1,4 +1,4 @@
-// Incidents: the open ones with their next step, the list of past ones, and the page of one.
+// Incidents: the open and the mitigated ones with their next step, the list of past ones, and the page of one.
 
 import { option, withOptions } from "./address.js";
 import { resource } from "./api.js";
@@ -12,18 +12,24 @@ const PAST_SHOWN = 200;
 
 export function incidents(status) {
   const since = Object.hasOwn(PERIODS, option("since")) ? option("since") : "35d";
-  const open = status.overview.incidents;
+  const { incidents: open, mitigated } = status.overview;
   // The ids in the address make it load again as soon as an incident ends.
-  const { data, error } = resource(`/api/v1/incidents?since=${since}#${open.map((item) => item.id).sort()}`, 60);
-  const past = data?.filter((item) => item.state === "resolved");
+  const { data, error } = resource(`/api/v1/incidents?since=${since}#${[...open, ...mitigated].map((item) => item.id).sort()}`, 60);
+  const past = data?.filter(closed);
   return [
     heading("Incidents", "Periods when jobs were delayed or failed. All figures are lower bounds.",
       h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(PERIODS).map(([key, label]) =>
         h("a", { href: withOptions({ since: key }), "aria-current": key === since ? "true" : null }, label)))),
     data?.length ? totals(data) : null,
-    card("Open", null, open.length ? openIncidents(status, open) : empty("No open incidents.")),
+    open.length || !mitigated.length ? card("Open", null, open.length ? openIncidents(status, open) : empty("No open incidents.")) : null,
+    mitigated.length ? card("Mitigated", quiet("Jobs are running again, but the cause isn't gone"), openIncidents(status, mitigated)) : null,
     card("Resolved", null, past ? pastIncidents(past) : empty(error ? `Can't load incidents: ${error}.` : "Loading…")),
   ];
+}
+
+/** Return whether an incident's jobs run again and its cause is gone. */
+export function closed(item) {
+  return item.state === "resolved" && !item.mitigated;
 }
 
 function totals(items) {
@@ -36,18 +42,19 @@ function totals(items) {
   ]);
 }
 
-/** Return open incidents, each with impact, cause and one next step. */
+/** Return open or mitigated incidents, each with impact, cause, response and one next step. */
 export function openIncidents(status, items) {
   return h("ul", { class: "rows" }, items.map((item) => {
-    const [label, tone] = term(INCIDENT, item.state);
+    const [label, tone] = item.mitigated ? ["Mitigated", "warn"] : term(INCIDENT, item.state);
     const approval = status.overview.approvals.find((each) => each.id === item.proposal);
     const { longest_wait: longest, jobs_lost: lost } = item.impact;
     return h("li", { class: "row incident-row", "data-key": item.id }, sign(tone),
       h("div", { class: "row-text" },
         h("p", {}, h("a", { class: "row-title", href: `/incidents/${item.id}` }, item.title), item.state === "ongoing" ? null : [" ", badge([label, tone])]),
-        h("p", { class: "quiet cause", title: item.cause }, withCode(item.cause || sentence(item.cause_title))),
+        h("p", { class: "quiet" }, withCode(item.cause || sentence(item.cause_title))),
+        item.response ? h("p", { class: "quiet" }, item.response) : null,
         approval ? approvalLine(approval) : nextStep(status, item)),
-      h("p", { class: "row-aside" }, h("strong", {}, `Open for ${span(now() - item.started_at)}`),
+      h("p", { class: "row-aside" }, h("strong", {}, item.mitigated ? `Jobs affected for ${span(item.duration)}` : `Open for ${span(now() - item.started_at)}`),
         longest ? quiet(`Longest queue time ${span(longest)}`) : null, lost ? quiet(`${count(lost, "job")} lost`) : null));
   }));
 }

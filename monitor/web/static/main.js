@@ -34,7 +34,7 @@ function draw() {
 }
 
 function tabs(status, view) {
-  const counts = { incidents: status?.overview.incidents.length, checklist: status?.overview.checklist.length };
+  const counts = { incidents: status && status.overview.incidents.length + status.overview.mitigated.length, checklist: status?.overview.checklist.length };
   return Object.entries(TABS).map(([key, label]) =>
     h("a", { href: key === "overview" ? "/" : `/${key}`, "aria-current": key === (PARENT[view] ?? view) ? "page" : null },
       label, counts[key] ? [" ", h("span", { class: `count count-${key}` }, counts[key])] : null));

@@ -14,14 +14,15 @@ import { thisWeek } from "./usage.js";
 const INCIDENTS_SHOWN = 6;
 
 export function overview(status) {
-  const { incidents } = status.overview;
+  const { incidents, mitigated } = status.overview;
   const more = incidents.length > INCIDENTS_SHOWN ? `All ${incidents.length} open incidents` : "All incidents";
   const week = enabled("history") ? thisWeek() : null;
   return [
     silence() === null ? summary(status) : null,
     incidents.length ? card("Open incidents", h("a", { href: "/incidents" }, more), openIncidents(status, incidents.slice(0, INCIDENTS_SHOWN))) : null,
+    mitigated.length ? card("Mitigated incidents", incidents.length ? null : h("a", { href: "/incidents" }, more), openIncidents(status, mitigated.slice(0, INCIDENTS_SHOWN))) : null,
     h("div", { class: "side-by-side", "data-key": "side-by-side" }, checklistPreview(status), notices(status)),
     enabled("explain") ? jobField() : null,
-    incidents.length ? [poolTable(status), week] : [week, poolTable(status)],
+    incidents.length || mitigated.length ? [poolTable(status), week] : [week, poolTable(status)],
   ];
 }

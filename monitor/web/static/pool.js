@@ -4,7 +4,7 @@ import { allSwitches } from "./activity.js";
 import { capacity } from "./capacity.js";
 import { h } from "./dom.js";
 import { evidence, findings } from "./evidence.js";
-import { openIncidents, pastIncidents } from "./incidents.js";
+import { closed, openIncidents, pastIncidents } from "./incidents.js";
 import { members } from "./members.js";
 import { notices } from "./notices.js";
 import { badge, card, dashboard, empty, facts, figures, fold, heading, hints, missing, outlook, quiet, state, withCode, withCommands } from "./parts.js";
@@ -20,7 +20,8 @@ export function pool(status, name) {
   const row = status.overview.pools.find((each) => each.name === name);
   if (!item) return [heading("Pool not found", `There is no pool named ${name}.`), empty(h("a", { href: "/" }, "Show all pools"))];
   const open = status.overview.incidents.filter((each) => each.id === row.incident);
-  const past = poolSeries(name).data?.incidents.filter((each) => each.state === "resolved") ?? [];
+  const mitigated = status.overview.mitigated.filter((each) => each.pools.includes(name));
+  const past = poolSeries(name).data?.incidents.filter(closed) ?? [];
   const switches = allSwitches(status).filter((each) => each.pools.includes(name));
   // One cluster is a complete setup, so its page says nothing about failover.
   const alone = !item.can_fail_over;
@@ -29,6 +30,7 @@ export function pool(status, name) {
     heading([h("span", {}, name), " ", state(poolState(row))], [SERVICE_MEANING[row.state], " ", routine(item, row)],
       h("p", { class: "chips" }, alone ? null : layout, dashboard(status, "pool", name))),
     open.length ? card("Open incident", null, openIncidents(status, open)) : null,
+    mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
     notices(status, name),
     keyFigures(item, row),
     poolCharts(name, alone),

@@ -9,24 +9,38 @@ import { HEALTH, ROUTINE, count, rank, term } from "./words.js";
 
 /** Return title, tone and detail. Incidents come first; without one, the daemon's headline decides. */
 export function overall(status) {
-  const { incidents, pools } = status.overview;
+  const { incidents, mitigated, pools } = status.overview;
   const { level, title, sentence, attention, whose } = status.headline;
-  if (incidents.length) {
-    const queued = incidents.reduce((sum, item) => sum + item.impact.queued, 0);
-    const affected = `${pools.filter((row) => row.incident).length} of ${count(pools.length, "pool")} affected.`;
-    const tone = incidents.some((item) => item.state === "ongoing") ? "bad" : "warn";
-    const moved = pools.filter((row) => row.failed_over_from?.length).length;
-    const detail = [queued ? `At least ${count(queued, "job")} queued.` : "", affected, moved ? `${count(moved, "pool")} failed over.` : "", ["github", "observer"].includes(whose) ? sentence : ""];
-    return { title: count(incidents.length, "open incident"), tone, detail: detail.filter(Boolean).join(" ") };
-  }
+  if (incidents.some((item) => !item.mitigated)) return ofOpenIncidents(status);
   const routine = level === "busy" && status.running.every((item) => ROUTINE.has(item.kind));
+  const canWait = level === "warn" && attention !== "now" && whose === "us";
+  const remaining = incidents.length + mitigated.length;
+  if (remaining && (level === "ok" || routine || canWait)) {
+    return { title: count(remaining, "mitigated incident"), tone: "warn", detail: level === "ok" ? "Jobs are running again." : `${title}.` };
+  }
   if (level === "ok" || routine) {
     const size = `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
     const overflows = pools.filter((row) => row.overflow.length).length;
     return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
   }
-  if (level === "warn" && attention !== "now" && whose === "us") return { title: "No open incidents", tone: "warn", detail: `${title}. ${sentence}`.trim() };
+  if (canWait) return { title: "No open incidents", tone: "warn", detail: `${title}. ${sentence}`.trim() };
   return { title, tone: level, detail: sentence };
+}
+
+function ofOpenIncidents(status) {
+  const { incidents, pools } = status.overview;
+  const { sentence, whose } = status.headline;
+  const queued = incidents.reduce((sum, item) => sum + item.impact.queued, 0);
+  const moved = pools.filter((row) => row.failed_over_from?.length).length;
+  const detail = [
+    queued ? `At least ${count(queued, "job")} queued.` : "",
+    incidents.length === 1 ? `${incidents[0].cause_title}.` : "",
+    `${pools.filter((row) => row.incident).length} of ${count(pools.length, "pool")} affected.`,
+    moved ? `${count(moved, "pool")} failed over.` : "",
+    ["github", "observer"].includes(whose) ? sentence : "",
+  ];
+  const tone = incidents.some((item) => item.state === "ongoing") ? "bad" : "warn";
+  return { title: count(incidents.length, "open incident"), tone, detail: detail.filter(Boolean).join(" ") };
 }
 
 /** Return the heading of the overview. */

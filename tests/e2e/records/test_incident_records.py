@@ -1,6 +1,7 @@
 """Incidents are dated and measured by jobs, and match the simulator's job log."""
 
 import io
+import re
 
 import msgspec
 import pytest
@@ -11,6 +12,7 @@ from support.records.rigs import MINUTE, RecordingRig
 from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
 from monitor.reports.outage import outage
+from monitor.sim.build import Layout
 from monitor.sim.traffic import PlannedJob, queue_run
 from monitor.status.build import document, packed
 from monitor.system.http import HttpClient
@@ -115,6 +117,37 @@ async def test_mitigated_incident_follows_failover_reruns_and_lost_jobs_until_it
     await rig.run(10 * MINUTE, lambda status: status.records.incidents[0].closed)
     report = await report_of(rig, incident)
     assert ("**Resolved.**" in report, "The cause is gone" in report) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("fault", "clusters", "cause"),
+    [
+        (
+            "runners_pending",
+            [HOME],
+            r"Runners aren't starting\. Cause: pods can't be scheduled \(.*Insufficient cpu\)\.",
+        ),
+        ("runners_pending", [HOME, AWAY], r"Runners aren't starting\. .*Insufficient cpu.* failover won't help\."),
+        ("controller_down", [HOME], r".*controller.*"),
+    ],
+    ids=["one cluster", "all clusters", "controller"],
+)
+async def test_cause_counts_no_jobs_and_is_not_replaced_by_the_backlog_after_the_repair(
+    tmp_path, fault, clusters, cause
+):
+    layout, serve = ("active-active", "all") if AWAY in clusters else (Layout.GROUP_PER_CLUSTER, "one")
+    policy = {"defaults": {"mode": "observe", "serve": serve}}
+    rig = RecordingRig(tmp_path, pools=("linux", "gpu"), interval=30, layout=layout, changes=policy)
+    await rig.run(2 * MINUTE)
+    for cluster in clusters:
+        rig.world.faults.start(fault, cluster=cluster)
+    made = document(await rig.run(7 * MINUTE))
+    [incident] = made.overview.incidents
+    assert made.headline.title == incident.title
+    assert re.fullmatch(cause, made.headline.sentence)
+    rig.world.faults.clear_all()
+    await rig.run(3 * MINUTE)
+    assert re.fullmatch(cause, rig.incidents[0].cause.sentence)
 
 
 async def test_failures_of_a_broken_commit_are_not_lost_in_an_unrelated_incident(tmp_path):

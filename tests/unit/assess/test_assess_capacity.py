@@ -90,4 +90,4 @@ def test_a_cluster_with_room_for_few_runners_has_one_steady_finding():
     assert all(one.impact for one in found.values())
     assert all(any("20 desired, 2 running" in fact.text for fact in one.evidence) for one in found.values())
     assert "18 linux jobs are queued" in found[480.0].sentence
-    assert "2 of 20 running" in found[540.0].sentence
+    assert "Running runners: 2 of 20." in found[540.0].sentence

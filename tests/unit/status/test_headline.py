@@ -97,7 +97,7 @@ PAUSE = Pause("linux-x64", "kim", "upgrade", samples.NOW - 60.0, samples.NOW + 4
 @pytest.mark.parametrize(
     ("status", "remedy", "next_"),
     [
-        (lambda: east_fails(pauses=(PAUSE,)), FAILOVER, "Failover from east-1 to west-1 will start automatically"),
+        (lambda: east_fails(pauses=(PAUSE,)), FAILOVER, "failover from east-1 to west-1 will start automatically"),
         (lambda: east_fails(Mode.OBSERVE), FAILOVER, "needs manual action. linux-x64 is in observe mode"),
         (
             lambda: east_fails(Mode.PROPOSE),
@@ -225,7 +225,7 @@ def test_kill_switch_replaces_the_healthy_headline() -> None:
     ("seen", "why"),
     [
         (Health.FAILED, "East-1 keeps winning"),
-        (Health.HEALTHY, "No problem is visible in east-1 now, but it isn't tested"),
+        (Health.HEALTHY, "east-1 looks healthy again, but hasn't run a job yet."),
     ],
 )
 def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, why: str) -> None:
