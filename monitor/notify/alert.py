@@ -13,6 +13,7 @@ from typing import TypeAlias
 from urllib.parse import quote, urljoin
 
 from monitor.metrics.health import FINDING
+from monitor.model.records import JobIncident
 from monitor.model.verdict import Severity
 from monitor.records.alert_names import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline
 from monitor.status.actions import Links, OfferedCommand
@@ -58,7 +59,11 @@ class Alert:
         repeats: seconds after which an active alert is sent again; 0.0 for never.
         ends: whether its resolution is sent; False for an event, such as a finished switch.
         title: what is wrong, without the location; empty for an alert that was read back from the store.
-        incident: id of the open incident that it is about; empty if no job is affected.
+        brief: the lines of its description that a chat message shows, without evidence; commands are in backticks.
+        addition: those of these lines that the record of its incident does not have.
+        step: what to do about it, in one sentence; empty if ``brief`` has that.
+        incident: id of the open or mitigated incident that it is about; empty if no job is affected.
+        restates: it says nothing that the record of its incident does not, as the alert for the cause does.
         thread: None for a chore or a plain notice, and before it was grouped.
         action: what its link does; None if it has none.
         escalation: how often its thread has become worse; only counted for PagerDuty.
@@ -72,7 +77,11 @@ class Alert:
     repeats: float = 0.0
     ends: bool = True
     title: str = ""
+    brief: tuple[str, ...] = ()
+    addition: tuple[str, ...] = ()
+    step: str = ""
     incident: str = ""
+    restates: bool = False
     thread: Thread | None = None
     action: OfferedCommand | None = None
     escalation: int = 0
@@ -133,6 +142,7 @@ class AlertUpdate:
         again: it was passed before, by this process or, if it is resolved, by an earlier one.
         at: the cycle's time.
         was: its previous severity, if that has changed.
+        record: its incident as of ``at``, from which the message is written; None if the alert speaks for itself.
     """
 
     alert: Alert
@@ -140,6 +150,16 @@ class AlertUpdate:
     over: bool = False
     again: bool = False
     was: Severity | None = None
+    record: JobIncident | None = None
+
+
+def up_to_date(begun: Mapping[Key, AlertUpdate], updates: Iterable[AlertUpdate]) -> dict[Key, AlertUpdate]:
+    """Return the updates that were sent earlier, with the newer records of their incidents that ``updates`` have."""
+    records = {one.record.id: one.record for one in updates if one.record}
+    return {
+        key: replace(one, record=records.get(one.record.id, one.record)) if one.record else one
+        for key, one in begun.items()
+    }
 
 
 def summary_of(alerts: Sequence[Alert]) -> str:

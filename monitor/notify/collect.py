@@ -2,7 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from monitor.decide.manual import joint_remedy
 from monitor.metrics.health import FINDING, finding_labels
@@ -15,6 +15,7 @@ from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.notify.alert import Alert, Key, rfc3339
+from monitor.notify.wording import lead
 from monitor.records import owed_runs
 from monitor.records.alert_names import (
     EXPLAINS_OTHERS,
@@ -40,7 +41,6 @@ from monitor.records.alert_names import (
     severity_of,
     slug_of,
 )
-from monitor.records.overview import impact_sentence, incident_title
 from monitor.records.urgency import LATE, SEVERAL, rerun_step
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
@@ -87,6 +87,45 @@ _ENDED = {
     ),
 }
 """Title and description for each outcome except ``done``."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Text:
+    """The parts of an alert's description. Any of them may quote users' text, which must not start a line of its own.
+
+    Attributes:
+        hints: commands, and sentences of advice; one that ends with a colon introduces the next command.
+        details: further sentences, which a chat message shows too; ``items`` are a list that it leaves out.
+    """
+
+    sentence: str
+    hints: Sequence[str] = ()
+    evidence: Sequence[Evidence] = ()
+    items: Sequence[str] = ()
+    details: Sequence[str] = ()
+
+    @property
+    def description(self) -> str:
+        """One line for each part."""
+        facts = [f"{item.text} ({item.path}, {rfc3339(item.at)})" for item in self.evidence]
+        lines = (self.sentence, *(f"- {item}" for item in self.items), *self.details, *(f"- {one}" for one in facts))
+        steps = [f"$ {one_line(hint)}" if is_command(hint) else f"- {inline(hint)}" for hint in self.hints]
+        return "\n".join([*map(inline, lines), *steps])
+
+    @property
+    def brief(self) -> tuple[str, ...]:
+        """What is wrong, and the commands of arc-monitor itself, or else the first command that has an introduction."""
+        commands = [
+            (before if before.endswith(":") and not is_command(before) else "", hint)
+            for before, hint in zip(["", *self.hints], self.hints, strict=False)
+            if is_command(hint)
+        ]
+        ours = [(introduction, command) for introduction, command in commands if command.startswith("arc-monitor ")]
+        introduced = [(introduction, command) for introduction, command in commands if introduction]
+        lines = [inline(sentence) for sentence in (self.sentence, *self.details)]
+        for introduction, command in ours or introduced[:1]:
+            lines += [inline(introduction), f"`{one_line(command)}`"]
+        return tuple(filter(None, lines))
 
 
 def alerts_of(
@@ -172,12 +211,6 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
     )
 
 
-def _moving(finding: Finding, running: Sequence[Intent]) -> str:
-    """Return a sentence about the running switch that routes jobs away from the problem; empty if there is none."""
-    target = moved_to(finding, running)
-    return f" Moving jobs to {listed(target)}." if target else ""
-
-
 def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
     for pool, state in status.pools.items():
         if state.phase is Phase.NEEDS_HUMAN and pool in status.fleet.pools:
@@ -202,11 +235,10 @@ def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
     for pool, runs in owed_runs.by_pool(status, overdue=True).items():
         own = {"alertname": RERUN_OVERDUE, "severity": Severity.PAGE} | ({"pool": pool} if pool else {})
         sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded or lost jobs has not started."
-        details = [f"- {owed_runs.progress(owed)}" for owed in runs[:_MOST_RUNS]]
+        items = [owed_runs.progress(owed) for owed in runs[:_MOST_RUNS]]
         # A run that is given up is overdue at once.
         since = min(owed.run.since + (0 if owed.run.given_up else owed_runs.OVERDUE_AFTER) for owed in runs)
-        description = _description(sentence, (), ("arc-monitor stranded",), details)
-        yield _alert({**labels, **own}, "Re-run overdue", description, since)
+        yield _alert({**labels, **own}, "Re-run overdue", _Text(sentence, ["arc-monitor stranded"], items=items), since)
 
 
 def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
@@ -221,8 +253,10 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
             own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
             step = rerun_step(jobs)
             sentence = f"At least {count(len(jobs), f'{pool} job')} assigned to {cluster} must be re-run."
-            alert = _alert({**labels, **own}, "Jobs are stranded", f"{inline(sentence)}\n{step}", jobs[0].since)
-            yield replace(alert, annotations={**alert.annotations, "next_step": step})
+            alert = _alert({**labels, **own}, "Jobs are stranded", _Text(sentence), jobs[0].since)
+            annotations = {**alert.annotations, "description": f"{inline(sentence)}\n{step}", "next_step": step}
+            # The incident counts the stranded jobs of all pools.
+            yield replace(alert, annotations=annotations, addition=(), step=step)
 
 
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
@@ -233,17 +267,13 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
     urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
     for incident in (one for one in urgent if one.impact.longest_wait >= LATE or _only_full(one, status)):
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
-        cause = f"Cause: {incident.cause.title}." if incident.cause.title else "The cause is unknown."
-        lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact))
-        places = [{"pool": pool, "cluster": ", ".join(incident.clusters)} for pool in incident.open_pools]
         annotations = {
-            "summary": one_line(headline("Jobs are queued", places)),
-            "description": "\n".join((*map(inline, lines), incident.next_step)),
-            "next_step": incident.next_step,
+            "summary": lead(incident),
+            "description": incident.next_step,
             "runbook_url": runbook_url("jobs-wait"),
             "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
         }
-        alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at), page_url))
+        alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at, restates=True), page_url))
     return alerts
 
 
@@ -286,7 +316,7 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
     sentence = f"Automatic failover is disabled for {pool} until a manual switch succeeds. {why}"
     own = {"alertname": NEEDS_HUMAN, "pool": pool, "severity": Severity.PAGE}
     commands = (f"arc-monitor explain {quoted(pool)}", f"arc-monitor history {quoted(pool)}")
-    return _alert({**labels, **own}, "Automation has stopped", _description(sentence, (), commands), now)
+    return _alert({**labels, **own}, "Automation has stopped", _Text(sentence, commands), now)
 
 
 def severity_of_end(end: SwitchEnd) -> Severity:
@@ -308,7 +338,7 @@ def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
     return _alert(
         {**labels, "alertname": SWITCH_INCOMPLETE, **own},
         title,
-        _description(sentence, (), (f"arc-monitor report {end.id}",)),
+        _Text(sentence, [f"arc-monitor report {end.id}"]),
         end.at,
     )
 
@@ -323,7 +353,10 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
     begun = [one.since for one in faults if one.since is not None]
     waited = f"No jobs started for {duration(end.at - min(begun))}. " if begun else ""
     verdicts = status.assessment.verdicts
-    members = (verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in left)
+    # Where the daemon re-runs stranded jobs, nobody is asked to. Those that it can't re-run get an alert of their own.
+    by_hand = (name for name in end.pools if name in status.fleet.pools and not status.fleet.pools[name].policy.rescues)
+    names = (member_name(name, cluster) for name in by_hand for cluster in intent.source)
+    members = (verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in names)
     stuck = sorted({cluster_of(one.subject.name) for one in members if one and one.seen is not Health.HEALTHY})
     hints = (
         *([f"Jobs already assigned to {listed(stuck)} may be stuck. To list and re-run them:"] if stuck else []),
@@ -340,28 +373,24 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
             f"{moved}; some repositories may still use {source}",
             f"{details} {hidden_repositories(source)}",
         )
-    return Alert(
-        labels,
-        {
-            "summary": summary,
-            "description": _description(details, (), hints),
-            "runbook_url": runbook_url("README"),
-        },
-        end.at,
-        ends=False,
-    )
+    text = _Text(details, hints)
+    annotations = {"summary": summary, "description": text.description, "runbook_url": runbook_url("README")}
+    # An incident's record has the timeline, and knows whether jobs are stranded.
+    return Alert(labels, annotations, end.at, ends=False, brief=text.brief, addition=(inline(details),))
 
 
-def _alert(labels: Mapping[str, str], title: str, description: str, since: float, runbook: str = "") -> Alert:
+def _alert(labels: Mapping[str, str], title: str, text: _Text, since: float, runbook: str = "") -> Alert:
     return Alert(
         labels,
         {
             "summary": one_line(headline(title, [labels])),
-            "description": description,
+            "description": text.description,
             "runbook_url": runbook or runbook_url(SLUGS[labels["alertname"]]),
         },
         since,
         title=title,
+        brief=text.brief,
+        addition=text.brief,
     )
 
 
@@ -391,19 +420,22 @@ def _reportable(verdict: Verdict, finding: Finding) -> bool:
 def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now: float) -> Alert:
     named = dict(zip(FINDING.labels, finding_labels(finding, severity_of(finding, status)), strict=False))
     own = {"alertname": alert_of_finding(finding.code)} | {name: value for name, value in named.items() if value}
-    description = _description(finding.sentence + _moving(finding, status.running), finding.evidence, finding.hints)
+    target = moved_to(finding, status.running)
+    moving = [f"Moving jobs to {listed(target)}."] if target else []
+    text = _Text(finding.sentence, finding.hints, finding.evidence, details=moving)
     since = now if finding.since is None else min(finding.since, now)
     return _alert(
         {**labels, **own},
         finding_title(finding),
-        description,
+        text,
         since,
         runbook_url(slug_of(finding.code)),
     )
 
 
 def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None) -> Alert:
-    details = [f"- {block.code}: {block.sentence}" for block in decision.blocks]
+    blocks = [f"{block.code}: {block.sentence}" for block in decision.blocks]
+    details = []
     hints: tuple[str, ...] = decision.hints
     if decision.proposal:
         details.append(
@@ -419,8 +451,12 @@ def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expir
     severity = Severity.PAGE if decision.wanted and not decision.back else Severity.TICKET
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
     title = "Failback blocked" if name == SWITCH_BLOCKED and decision.back else _TITLES[name]
-    description = _description(decision.sentence, decision.evidence, hints, details)
-    return _alert({**labels, **own}, title, description, decision.at)
+    text = _Text(decision.sentence, hints, decision.evidence, blocks, details)
+    alert = _alert({**labels, **own}, title, text, decision.at)
+    if not decision.proposal:
+        return alert
+    # The sentence of a proposal repeats the cause. Its first two hints approve and deny it.
+    return replace(alert, addition=_Text("", hints[:2], details=details).brief)
 
 
 def _effect(decision: Decision) -> str:
@@ -432,10 +468,3 @@ def _effect(decision: Decision) -> str:
     change = f"opens {target} and closes {source}" if target else f"closes {source}"
     side_effects = map(full_stop, reach(decision.loses, decision.gets, decision.cut_off))
     return " ".join((f"Approving {change}.{others}", *side_effects))
-
-
-def _description(sentence: str, evidence: Sequence[Evidence], hints: Sequence[str], details: Sequence[str] = ()) -> str:
-    """Return one line for each part. Any of them may quote users' text, which must not start a line of its own."""
-    facts = [f"- {item.text} ({item.path}, {rfc3339(item.at)})" for item in evidence]
-    steps = [f"$ {one_line(hint)}" if is_command(hint) else f"- {inline(hint)}" for hint in hints]
-    return "\n".join([*map(inline, (sentence, *details, *facts)), *steps])

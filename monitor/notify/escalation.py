@@ -8,13 +8,14 @@ part of the key.
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from monitor.model.records import JobIncident
 from monitor.model.status import Notice
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert, AlertUpdate, Key, loudest, thread_of, urgency
 from monitor.records.alert_names import LOUDNESS
 
 SAME_PAGE = 300.0
-"""Seconds after a page in which jobs that start to queue don't trigger another page."""
+"""Seconds after a page in which jobs that begin to be delayed don't trigger another page."""
 
 NO_COMMAND_FOR = 180.0
 """Seconds for which the offered command must be unusable, unless a new alert names the cause sooner.
@@ -31,7 +32,7 @@ class _Page:
     """What the on-call engineer knows about one incident.
 
     Attributes:
-        queued: whether jobs were queued.
+        delayed: whether jobs were delayed.
         has_command: whether a command was offered that lets jobs run.
         no_command_since: the time since which only a repair helps; None otherwise.
         paged_for_repair: whether that was paged already; a flapping standby pages once.
@@ -41,11 +42,16 @@ class _Page:
     escalation: int
     severity: Severity
     paged_at: float
-    queued: bool = False
+    delayed: bool = False
     has_command: bool = False
     no_command_since: float | None = None
     paged_for_repair: bool = False
     kept_until: float = 0.0
+
+
+def delaying_jobs(incidents: Iterable[JobIncident]) -> set[str]:
+    """Return the ids of the incidents whose jobs are held up now. A moment in the queue is no delay."""
+    return {one.id for one in incidents if one.impact.stranded or (one.impact.queued and one.impact.delayed)}
 
 
 class Escalations:
@@ -76,14 +82,14 @@ class Escalations:
         self._pages, self.recalled = {}, False
 
     def update(
-        self, active: Iterable[Alert], updates: Sequence[AlertUpdate], queued: Collection[str], now: float
+        self, active: Iterable[Alert], updates: Sequence[AlertUpdate], delayed: Collection[str], now: float
     ) -> tuple[AlertUpdate, ...]:
         """Return this cycle's updates for PagerDuty, with a trigger for each incident that has become worse.
 
         Args:
             active: alerts that have begun and not ended.
             updates: those that are new, due again, changed or resolved in this cycle.
-            queued: ids of the incidents in which jobs are queued now.
+            delayed: ids of the incidents in which jobs are delayed now.
             now: the cycle's time.
         """
         incidents: dict[Key, list[Alert]] = {}
@@ -101,8 +107,8 @@ class Escalations:
             urgent = [alert for alert in alerts if alert.severity is severity]
             page = self._pages.setdefault(group, _Page(0, severity, now))
             has_news = (group, severity) in news
-            is_queued = any(alert.incident in queued for alert in urgent)
-            if _escalate(page, urgent, now, queued=is_queued, has_news=has_news) and not has_news:
+            is_delayed = any(alert.incident in delayed for alert in urgent)
+            if _escalate(page, urgent, now, delayed=is_delayed, has_news=has_news) and not has_news:
                 triggers.append(AlertUpdate(min(urgent, key=urgency), now))
         numbered = tuple(replace(update, alert=self.numbered(update.alert)) for update in (*updates, *triggers))
         self._pages = {
@@ -118,17 +124,17 @@ class Escalations:
         return replace(alert, escalation=page.escalation)
 
 
-def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, queued: bool, has_news: bool) -> bool:
+def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, delayed: bool, has_news: bool) -> bool:
     """Update a page from its incident's most severe alerts; return whether the incident has become worse."""
     severity = urgent[0].severity
     rise = LOUDNESS.index(severity) - LOUDNESS.index(page.severity)
     if rise > 0 or (rise < 0 and now >= page.kept_until):
         page.severity, page.no_command_since = severity, None
-        page.queued = page.has_command = page.paged_for_repair = False
+        page.delayed = page.has_command = page.paged_for_repair = False
     worse = rise > 0
     if severity is Severity.PAGE:
-        worse |= queued and not page.queued and now - page.paged_at >= SAME_PAGE
-        page.queued |= queued
+        worse |= delayed and not page.delayed and now - page.paged_at >= SAME_PAGE
+        page.delayed |= delayed
         worse |= _lost_its_command(page, urgent, now, has_news=has_news)
     if worse:
         page.escalation, page.paged_at = page.escalation + 1, now

@@ -1,5 +1,6 @@
 """Send the alerts of each cycle to all configured receivers, and remember across restarts which were sent."""
 
+import math
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -24,10 +25,12 @@ from monitor.notify.alert import (
 from monitor.notify.chores import CHECKLIST, ChoreTickets
 from monitor.notify.collect import alerts_of, runs_again, stand_ins, successful_switches
 from monitor.notify.delivery import Channel, EventReceiver, OpenHttp
-from monitor.notify.escalation import Escalations
+from monitor.notify.escalation import Escalations, delaying_jobs
+from monitor.notify.follow_ups import FollowUps
 from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.notify.slack import Slack
-from monitor.notify.threads import Threads, merged, with_incidents
+from monitor.notify.threads import Threads, merged, still_urgent, with_incidents
+from monitor.notify.wording import with_records
 from monitor.records.alert_names import LOUDNESS
 from monitor.status.actions import Links
 
@@ -257,6 +260,8 @@ class Notifications:
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, identity_of)
         self._threads = Threads()
+        self._follow_ups = FollowUps()
+        self._follow_up_ledger = Ledger(math.inf)
         self._chores = ChoreTickets(self._labels)
         pagerduty = settings.notify.pagerduty
         self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
@@ -275,7 +280,7 @@ class Notifications:
         updates = self._ledger.update(alerts, status.at)
         inherited = await self._notices.inherited(status.at) if sends and self._direct else ()
         direct = self._by_thread(alerts, with_incidents([*inherited], status), status)
-        self._push_to_peers(updates, status.at, sends=sends)
+        self._push_to_peers(updates, status, sends=sends)
         if self._direct:
             await self._push_directly(direct, status, sends=sends)
 
@@ -293,17 +298,16 @@ class Notifications:
         )
         loud = self._chores.merged((one for one in self._unexplained(alerts) if not runs_again(one, status)), status)
         attached = self._threads.attach([*loud, *events], self._direct_ledger.active.values(), inherited, spare, status)
-        moving = {pool for intent in status.running for pool in intent.pools}
-        moving.update(incident.id for incident in status.records.incidents if incident.jobs_wait)
+        moving = {pool for intent in status.running for pool in intent.pools} | still_urgent(status)
         return self._direct_ledger.update(attached, status.at, moving, GATHERED * status.fleet.timing.cycle)
 
-    def _push_to_peers(self, updates: Sequence[AlertUpdate], now: float, *, sends: bool) -> None:
+    def _push_to_peers(self, updates: Sequence[AlertUpdate], status: Status, *, sends: bool) -> None:
         """Queue alerts, or one for each incident if that is configured, for every Alertmanager."""
         if self._merges and sends:
-            updates = self._merged.update(merged(self._direct_ledger.active.values(), self._labels), now)
+            updates = self._merged.update(merged(self._direct_ledger.active.values(), self._labels), status.at)
         else:
             self._merged = Ledger(RESEND)
-        updates = self._linked(updates)
+        updates = self._linked(with_records(updates, status))
         for peer in self._peers:
             peer.push(updates, sends=sends)
 
@@ -319,16 +323,25 @@ class Notifications:
         else:
             self._notices.stop(self._direct_ledger.active)
             self._escalations.forget()
+        updates, pages = with_records(updates, status), with_records(pages, status)
         for receiver in self._direct:
-            receiver.push(self._linked(pages if isinstance(receiver.channel, PagerDuty) else updates), sends=sends)
+            own = pages if isinstance(receiver.channel, PagerDuty) else updates
+            if isinstance(receiver.channel, Slack):
+                own += self._followed_up(updates, status)
+            receiver.push(self._linked(own), sends=sends)
+
+    def _followed_up(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
+        """Return the updates that only people read: what became of incidents whose jobs run again."""
+        notices = self._follow_ups.update(updates, self._direct_ledger.active.values(), status)
+        return with_records(self._follow_up_ledger.update(notices, status.at), status)
 
     async def _escalated(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
         """Return the updates for PagerDuty, which pages again when an incident becomes worse."""
         if not self._escalations.recalled:
             with suppress(MonitorError):  # the next cycle tries again
                 self._escalations.recall(await self._store.notices(), status.at)
-        queued = {incident.id for incident in status.records.incidents if incident.impact.queued}
-        return self._escalations.update(self._direct_ledger.active.values(), updates, queued, status.at)
+        delayed = delaying_jobs(status.records.incidents)
+        return self._escalations.update(self._direct_ledger.active.values(), updates, delayed, status.at)
 
     def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
         """Return the alerts with fresh links to actions, if they are allowed."""

@@ -21,6 +21,7 @@ from urllib.parse import urlsplit
 
 from monitor.model.settings import AlertmanagerAccess, PagerDutyAccess, TlsFiles, WebhookAccess
 from monitor.model.status import Delivery
+from monitor.notify import wording
 from monitor.notify.alert import (
     AlertUpdate,
     Key,
@@ -29,8 +30,8 @@ from monitor.notify.alert import (
     links,
     place,
     rfc3339,
-    summary_of,
     thread_of,
+    up_to_date,
     urgency,
 )
 from monitor.notify.delivery import BATCH, Http, OpenHttp, Outbox, authorization, judge, secret
@@ -73,19 +74,20 @@ class Alertmanager:
     async def _deliver(self, updates: Sequence[AlertUpdate]) -> None:
         access = self._access
         headers = authorization(access.token_file, access.basic_auth)
-        payloads = [self._payload(one) for one in updates]
+        payloads = [alertmanager_payload(one, access.page_url) for one in updates]
         answer = await self._http.request("POST", ALERTS_PATH, headers=headers, json=payloads)
         judge(self._url, answer)
 
-    def _payload(self, update: AlertUpdate) -> dict[str, Any]:
-        """Return the JSON for one alert; Alertmanager resolves it if its end is not in the future."""
-        return {
-            "labels": dict(update.alert.labels),
-            "annotations": dict(update.alert.annotations),
-            "startsAt": rfc3339(update.alert.since),
-            "endsAt": rfc3339(update.at if update.over else update.at + ENDS_AFTER),
-            "generatorURL": place(update.alert, self._access.page_url),
-        }
+
+def alertmanager_payload(update: AlertUpdate, page_url: str) -> dict[str, Any]:
+    """Return the JSON for one alert; Alertmanager resolves it if its end is not in the future."""
+    return {
+        "labels": dict(update.alert.labels),
+        "annotations": wording.annotations(update),
+        "startsAt": rfc3339(update.alert.since),
+        "endsAt": rfc3339(update.at if update.over else update.at + ENDS_AFTER),
+        "generatorURL": place(update.alert, page_url),
+    }
 
 
 _NEVER = "0001-01-01T00:00:00Z"
@@ -114,7 +116,7 @@ class Webhook:
         """Send all alerts of the group, as Alertmanager does, so that the message shows whether any is still active."""
         headers = authorization(self._access.token_file, self._access.basic_auth)
         group = self.group(updates[0].alert)
-        alerts = {key: one for key, one in begun.items() if self.group(one.alert) == group}
+        alerts = {key: one for key, one in up_to_date(begun, updates).items() if self.group(one.alert) == group}
         alerts |= {identity_of(one.alert.key): one for one in updates}
         message = body(group, alerts.values(), self._page_url)
         judge(self.name, await self._http.request("POST", self._path, headers=headers, json=message))
@@ -135,13 +137,13 @@ def body(group: Key, updates: Iterable[AlertUpdate], page_url: str) -> dict[str,
         "receiver": "arc-monitor",
         "groupLabels": dict(group),
         "commonLabels": _common([one.alert.labels for one in updates]),
-        "commonAnnotations": _common([one.alert.annotations for one in updates]),
+        "commonAnnotations": _common([wording.annotations(one) for one in updates]),
         "externalURL": page_url,
         "alerts": [
             {
                 "status": "resolved" if one.over else "firing",
                 "labels": dict(one.alert.labels),
-                "annotations": dict(one.alert.annotations),
+                "annotations": wording.annotations(one),
                 "startsAt": rfc3339(one.alert.since),
                 "endsAt": rfc3339(one.at) if one.over else _NEVER,
                 "generatorURL": place(one.alert, page_url),
@@ -216,18 +218,18 @@ def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[
     if update.over:
         return ours
     labels = dict(alert.labels)
-    remedy = (alert.annotations.get("remedy") or alert.annotations.get("next_step", "")).replace("`", "")
+    step = wording.next_step(alert, update.record).replace("`", "")
     return ours | {
         "client": "arc-monitor",
         **({"client_url": place(alert, page_url)} if page_url else {}),
         "links": [{"href": url, "text": word} for word, url in links(alike).items()],
         "payload": {
-            "summary": ". ".join(filter(None, (summary_of(alike), remedy)))[:_LONGEST_SUMMARY],
+            "summary": ". ".join(filter(None, (wording.summary(alike, update.record), step)))[:_LONGEST_SUMMARY],
             "source": labels.get("cluster") or labels.get("subject") or "arc-monitor",
             "severity": _SEVERITY[alert.severity],
             "timestamp": rfc3339(alert.since),
             "component": labels.get("pool", ""),
             "class": labels.get("code", labels["alertname"]),
-            "custom_details": {"description": alert.annotations["description"], "labels": labels},
+            "custom_details": {"description": wording.annotations(update)["description"], "labels": labels},
         },
     }

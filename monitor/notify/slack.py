@@ -10,17 +10,21 @@ https://docs.slack.dev/reference/methods/chat.postMessage).
 
 import re
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 import msgspec
 import structlog
 
 from monitor.model.errors import MonitorError, Permanent, Transient
+from monitor.model.records import JobIncident
 from monitor.model.settings import SlackAccess, SlackBot, TlsFiles
 from monitor.model.verdict import Severity
+from monitor.notify import wording
 from monitor.notify.alert import (
     ACTION_URL,
     TAKE_ACTION,
+    Alert,
     AlertUpdate,
     Key,
     group_of,
@@ -30,10 +34,11 @@ from monitor.notify.alert import (
     place,
     summary_of,
     thread_of,
+    up_to_date,
     urgency,
 )
 from monitor.notify.delivery import Http, OpenHttp, judge, secret
-from monitor.records.alert_names import LOUDNESS
+from monitor.records.alert_names import INCIDENT, LOUDNESS, SWITCH_PROPOSED
 from monitor.system.log import clean
 
 _log = structlog.get_logger(__name__)
@@ -50,7 +55,8 @@ _WHEN = {"page": "Needs attention now", "ticket": "Not urgent", "info": "For inf
 _RAISED = {"page": "Escalated: needs attention now", "ticket": "Raised to low urgency"}
 _LOWERED = {"ticket": "Downgraded to low urgency", "info": "Downgraded to informational"}
 _MARKS = {"page": ":rotating_light:", "ticket": ":warning:", "info": ":information_source:"}
-
+_DONE = ":white_check_mark:"
+_MITIGATED = ":large_yellow_circle:"
 
 API = "https://slack.com"
 
@@ -87,6 +93,7 @@ class Slack:
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
         """Send the updates as the bot; use the webhook if there is no bot or Slack refuses it."""
+        begun = up_to_date(begun, updates)
         known = frozenset(group_of(one.alert.key) for one in begun.values())
         text = message(news(updates, begun), self._page_url, known)
         if self._access.bot is not None:
@@ -97,7 +104,7 @@ class Slack:
             else:
                 return
         if text:
-            await self._post_to_webhook(text)
+            await self.post_to_webhook(text)
 
     async def _post_as_bot(
         self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
@@ -108,9 +115,9 @@ class Slack:
         # Edit first, as an edit is safe to repeat if the reply fails.
         if not first or not await self._changed(bot, first, self._state(updates, begun) or text):
             if text:
-                answer = await self._call(bot, "chat.postMessage", {"channel": bot.channel, "text": text, **_PLAIN})
+                posted = await self.post_to_channel(bot, text)
                 if thread:
-                    self.messages[thread.id] = f"{answer.channel}/{answer.ts}"
+                    self.messages[thread.id] = posted
             return
         if text:
             channel, _, ts = first.partition("/")
@@ -120,6 +127,11 @@ class Slack:
             pages = not known and any(one.alert.severity is Severity.PAGE and not one.over for one in updates)
             reply = {"channel": channel, "thread_ts": ts, "text": text, "reply_broadcast": pages, **_PLAIN}
             await self._call(bot, "chat.postMessage", reply)
+
+    async def post_to_channel(self, bot: SlackBot, text: str) -> str:
+        """Post a new message as the bot, and return it as ``CHANNEL/TS``."""
+        answer = await self._call(bot, "chat.postMessage", {"channel": bot.channel, "text": text, **_PLAIN})
+        return f"{answer.channel}/{answer.ts}"
 
     async def _changed(self, bot: SlackBot, first: str, text: str) -> bool:
         """Change the message of an incident; return False if Slack refuses, as it does for a deleted message."""
@@ -137,8 +149,9 @@ class Slack:
         """Return the current text of an incident; empty if none of its alerts is left."""
         now = {**begun, **{identity_of(one.alert.key): one for one in updates}}
         group = thread_of(updates[0].alert)
-        left = [one.alert for one in now.values() if not one.over and one.alert.ends and thread_of(one.alert) == group]
-        return message([AlertUpdate(one, updates[0].at) for one in sorted(left, key=urgency)], self._page_url)
+        left = [one for one in now.values() if not one.over and one.alert.ends and thread_of(one.alert) == group]
+        left.sort(key=lambda one: urgency(one.alert))
+        return message([replace(one, was=None) for one in left], self._page_url)
 
     async def _call(self, bot: SlackBot, method: str, body: Mapping[str, object]) -> "_Answer":
         """Call the web API, which answers most refusals with status 200."""
@@ -156,7 +169,8 @@ class Slack:
         refusal = f"slack {method} failed: {clean(result.error, 100)}"
         raise Transient(refusal) if result.error in _PASSING else Permanent(refusal)
 
-    async def _post_to_webhook(self, text: str) -> None:
+    async def post_to_webhook(self, text: str) -> None:
+        """Post a message through the incoming webhook."""
         url = urlsplit(secret(self._access.url_file))
         if url.scheme != "https" and url.hostname not in {"127.0.0.1", "localhost"}:
             raise Transient(f"file {self._access.url_file} does not contain an https URL")
@@ -212,59 +226,113 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
             first = min(ends, key=lambda one: urgency(one.alert)).alert
             to_send += [one for one in ends if (one.alert.title, one.alert.severity) == (first.title, first.severity)]
         elif LOUDNESS.index(others[0].severity) < LOUDNESS.index(before):
-            to_send.append(AlertUpdate(others[0], ends[0].at, again=True, was=before))
+            to_send.append(AlertUpdate(others[0], ends[0].at, again=True, was=before, record=ends[0].record))
     return sorted(to_send, key=lambda one: (one.over, one.alert.ends, urgency(one.alert)))
 
 
 def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:
     """Return the message in Slack's mrkdwn; empty if there is nothing to report.
 
-    Alerts that differ only in their pool share a paragraph, with a description unless the problem is ``known`` or its
-    incident was described above. Those that do not fit are counted.
+    The alerts of an incident share a paragraph, which is written from its record. Other alerts share one if they differ
+    only in their pool, with a description unless the problem is ``known``. Paragraphs that do not fit are counted.
     """
-    alike: dict[object, list[AlertUpdate]] = {}
+    together: dict[object, list[AlertUpdate]] = {}
     for one in updates:
         if not one.over or one.alert.ends:
-            what = (group_of(one.alert.key), one.alert.title or one.alert.key, one.alert.severity, one.over, one.was)
-            alike.setdefault(what, []).append(one)
+            together.setdefault((one.record.id, one.over) if one.record else _kind(one), []).append(one)
     explained: set[object] = {*known}
     parts: list[str] = []
-    left = _LONGEST - len(_MORE.format(len(alike)))
-    for number, same in enumerate(alike.values()):
-        thread = same[0].alert.thread
-        topics = {group_of(same[0].alert.key), thread.id if thread else ""} - {""}
-        new = not topics & explained and not same[0].over and same[0].was is None
+    left = _LONGEST - len(_MORE.format(len(together)))
+    for number, same in enumerate(together.values()):
+        first, room = same[0], min(_LONGEST_DETAILS, left // 2)
+        topics = {group_of(first.alert.key), first.alert.thread.id if first.alert.thread else ""} - {""}
+        # Each proposal has its own command, so the message about another one does not explain it.
+        is_proposal = first.alert.labels["alertname"] == SWITCH_PROPOSED
+        new = (is_proposal or not topics & explained) and not first.over and first.was is None
         if new:
             explained |= topics
-        part = _paragraph(same, min(_LONGEST_DETAILS, left // 2) if new else 0, page_url)
+        if first.record is not None:
+            part = _incident_paragraph(same, first.record, room, page_url)
+        else:
+            part = _paragraph(same, room if new else 0, page_url)
         left -= _size(part) + 2
         if left < 0:
-            return "\n\n".join([*parts, _MORE.format(len(alike) - number)])
+            return "\n\n".join([*parts, _MORE.format(len(together) - number)])
         parts.append(part)
     return "\n\n".join(parts)
 
 
-def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
-    first = same[0]
-    alert, summary = first.alert, _shortened(summary_of([one.alert for one in same]), _LONGEST_SUMMARY)
+def _kind(update: AlertUpdate) -> object:
+    """Return what the updates of alerts that differ only in their pool share."""
+    alert = update.alert
+    return group_of(alert.key), alert.title or alert.key, alert.severity, update.over, update.was
+
+
+def _incident_paragraph(same: Sequence[AlertUpdate], incident: JobIncident, room: int, page_url: str) -> str:
+    """Return the impact and the cause, what has been done, what else is wrong, and the next step."""
+    first = min(same, key=lambda one: (not one.alert.ends, urgency(one.alert)))
+    lines = wording.account(first, incident)
+    if not first.over:
+        lines += _own_lines(same)
+    if incident.jobs_wait or incident.mitigated or not (first.over or first.alert.restates):
+        lines.append(wording.next_step(first.alert, incident))
+    details = _details("\n".join(wording.distinct(lines)), room)
     if first.over:
-        page = alert.annotations.get("incident")
-        return f":white_check_mark: Resolved: {summary}" + (f" · <{_text(page)}|Incident>" if page else "")
-    line = f"{_MARKS[alert.severity] if alert.ends else ':white_check_mark:'} *{summary}*"
+        link = first.alert.annotations.get("incident")
+        return f"{_heading(first, incident)}\n{details}" + (f"\n<{_text(link)}|Incident>" if link else "")
+    alike = [one.alert for one in same if _kind(one) == _kind(first)]
+    when = f"{_urgency(first)}. " if first.alert.ends else ""
+    return f"{_heading(first, incident)}\n{when}{details}\n{_links(alike, page_url)}"
+
+
+def _heading(first: AlertUpdate, incident: JobIncident) -> str:
+    lead, alert = _shortened(wording.lead(incident), _LONGEST_SUMMARY), first.alert
+    if incident.jobs_wait or (alert.severity is Severity.PAGE and not first.over):
+        return f"{_MARKS[alert.severity]} *{lead}*"
+    if incident.mitigated:
+        return f"{_MITIGATED} *Mitigated: {lead}*"
+    # While an alert of the incident is left, it is too early to call it resolved.
+    return f"{_DONE} *Resolved: {lead}*" if first.over or alert.labels["alertname"] == INCIDENT else f"{_DONE} *{lead}*"
+
+
+def _own_lines(same: Sequence[AlertUpdate]) -> list[str]:
+    """Return what the alerts of an incident add to its record, such as a finished switch or a proposal."""
+    by_kind: dict[object, list[Alert]] = {}
+    for one in same:
+        if not one.alert.restates:
+            by_kind.setdefault(_kind(one), []).append(one.alert)
+    return [line for alike in by_kind.values() for line in (f"{summary_of(alike)}.", *alike[0].addition)]
+
+
+def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
+    """Return the paragraph for alerts without an incident; with a ``longest`` of 0, only its first line."""
+    first, alike = same[0], [one.alert for one in same]
+    alert, summary = first.alert, _shortened(summary_of(alike), _LONGEST_SUMMARY)
+    if first.over:
+        return f"{_DONE} Resolved: {summary}"
+    line = f"{_MARKS[alert.severity] if alert.ends else _DONE} *{summary}*"
+    remedy = alert.annotations.get("remedy", "")
     if first.was is not None:
-        remedy, url = _details(alert.annotations.get("remedy", ""), _LONGEST_DETAILS), alert.annotations.get(ACTION_URL)
-        remedy += f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
-        change = _RAISED if LOUDNESS.index(alert.severity) > LOUDNESS.index(first.was) else _LOWERED
-        return f"{line}\n{change[alert.severity]}. {remedy}".rstrip()
+        url = alert.annotations.get(ACTION_URL)
+        link = f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
+        return f"{line}\n{_urgency(first)}. {_details(remedy, _LONGEST_DETAILS)}{link}".rstrip()
     if not longest:
         return line
-    details = _details(outline(alert.annotations["description"]), longest)
-    places = links([one.alert for one in same]) | ({"Status page": place(alert, page_url)} if page_url else {})
-    return f"{line}\n{_WHEN[alert.severity]}. {details}\n{_link_line(places)}"
+    details = _details("\n".join(wording.distinct([remedy, *alert.brief, alert.step])), longest)
+    return f"{line}\n{_urgency(first)}. {details}\n{_links(alike, page_url)}"
 
 
-def _link_line(places: Mapping[str, str]) -> str:
+def _urgency(update: AlertUpdate) -> str:
+    """Return how urgent an alert is, or how that has changed."""
+    severity = update.alert.severity
+    if update.was is None:
+        return _WHEN[severity]
+    return _RAISED[severity] if LOUDNESS.index(severity) > LOUDNESS.index(update.was) else _LOWERED[severity]
+
+
+def _links(alike: Sequence[Alert], page_url: str) -> str:
     """Return the links that fit, the most important first."""
+    places = links(alike) | ({"Status page": place(alike[0], page_url)} if page_url else {})
     line = ""
     for word, url in places.items():
         longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
@@ -302,25 +370,6 @@ def _shortened(text: str, room: int) -> str:
 
 def _size(text: str) -> int:
     return len(text.encode("utf-8", "replace"))
-
-
-def outline(description: str) -> str:
-    """Return what is wrong and the commands of arc-monitor itself; evidence and repair are behind the links.
-
-    Without an arc-monitor command, use the first repair command. A command keeps the sentence that introduces it.
-    """
-    lines = description.split("\n")
-    kept = [line for line in lines if not line.startswith(("- ", "$ "))]
-    commands = [
-        (before.removeprefix("- ") if before.startswith("- ") and before.endswith(":") else "", line.removeprefix("$ "))
-        for before, line in zip(["", *lines], lines, strict=False)
-        if line.startswith("$ ")
-    ]
-    ours = [one for one in commands if one[1].startswith("arc-monitor ")]
-    for introduction, command in ours or [one for one in commands if one[0]][:1]:
-        kept += [introduction] if introduction else []
-        kept.append(f"`{command}`")
-    return "\n".join(kept)
 
 
 def _text(text: str) -> str:

@@ -9,6 +9,8 @@ import hashlib
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import member_name
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.switch import incident_id
@@ -20,17 +22,61 @@ from monitor.records.overview import open_incidents
 
 
 def with_incidents(alerts: Sequence[Alert], status: Status, page_url: str = "") -> list[Alert]:
-    """Return the alerts with the open incidents that they are about, and the addresses of their pages."""
-    incidents = open_incidents(status.records.incidents) if alerts else ()
-    if not incidents:
+    """Return the alerts with the incidents that they are about, and the addresses of their pages."""
+    if not alerts:
+        return []
+    current = {incident.id: incident for incident in status.records.incidents if not incident.closed}
+    if not current:
         return list(alerts)
-    places = _Places(incidents, status)
+    places = _Places(open_incidents(current.values()), status)
     linked = []
     for alert in alerts:
-        name = "" if of_chore(alert) else places.incident(alert.labels)
-        link = {"incident": f"{page_url.rstrip('/')}/incidents/{name}"} if page_url else {}
-        linked.append(replace(alert, incident=name, annotations={**alert.annotations, **link}) if name else alert)
+        incident = None if of_chore(alert) else current.get(places.incident(alert.labels))
+        # After it is resolved, an incident keeps only the alerts for its cause.
+        incident = incident or next((one for one in reversed(current.values()) if _is_cause(alert, one)), None)
+        linked.append(_with_incident(alert, incident, page_url) if incident else alert)
     return linked
+
+
+def _with_incident(alert: Alert, incident: JobIncident, page_url: str) -> Alert:
+    link = {"incident": f"{page_url.rstrip('/')}/incidents/{incident.id}"} if page_url else {}
+    same_step = bool(alert.step) and alert.step == incident.next_step
+    restates = alert.restates or same_step or _is_cause(alert, incident)
+    return replace(alert, incident=incident.id, restates=restates, annotations={**alert.annotations, **link})
+
+
+def _is_cause(alert: Alert, incident: JobIncident) -> bool:
+    """Return whether an alert is for the finding that explains an incident."""
+    pool, cluster = alert.labels.get("pool"), alert.labels.get("cluster")
+    in_place = (not pool or pool in incident.pools) and (not cluster or cluster in incident.clusters)
+    return in_place and alert.labels.get("code") == incident.cause.code
+
+
+def still_urgent(status: Status) -> set[str]:
+    """Return the ids of the incidents whose pages must not end yet."""
+    return {one.id for one in status.records.incidents if one.jobs_wait or _may_relapse(one, status)}
+
+
+def _may_relapse(incident: JobIncident, status: Status) -> bool:
+    """Return whether an incident's scale set is being tried again, and has not started a job since its problem.
+
+    A scale set that was closed for a while looks healthy for lack of work. If the page ended then, each failed retry
+    would page again.
+    """
+    for pool in incident.open_pools:
+        state = status.pools.get(pool)
+        for cluster in incident.clusters if state else ():
+            flow = status.assessment.flows.get(member_name(pool, cluster), UNKNOWN_FLOW)
+            if state and flow.untested and state.fence(cluster) is None:
+                return True
+    return False
+
+
+def _relieved(alert: Alert, mitigated: Collection[str]) -> Alert:
+    """Return the page for a cause as a ticket if jobs run in spite of it."""
+    if alert.incident in mitigated and alert.restates and "code" in alert.labels and alert.severity is Severity.PAGE:
+        return replace(alert, labels={**alert.labels, "severity": Severity.TICKET})
+    return alert
 
 
 class _Places:
@@ -82,6 +128,7 @@ class Threads:
         """Return the alerts with their threads, plus any additional alerts that their incidents need.
 
         While an incident's jobs are queued, its most urgent alert stays until an equally urgent alert has been sent.
+        Once they run again, its cause no longer pages.
 
         Args:
             alerts: the active alerts that no other alert explains, with their incidents.
@@ -100,13 +147,15 @@ class Threads:
         for alert in sorted(inherited, key=urgency, reverse=True):
             if alert.incident in known and alert.thread:
                 self._of_incident[alert.incident] = alert.thread
+        urgent = still_urgent(status)
+        mitigated = {incident.id for incident in status.records.incidents if incident.mitigated} - urgent
         ordered = sorted(
-            alerts, key=lambda alert: (not alert.incident, fault_of(alert) not in of_fault, urgency(alert))
+            (_relieved(alert, mitigated) for alert in alerts),
+            key=lambda alert: (not alert.incident, fault_of(alert) not in of_fault, urgency(alert)),
         )
         of_incident = dict(self._of_incident)
         attached = [self._with_thread(alert, of_fault, of_incident) for alert in ordered]
-        waiting = {incident.id for incident in status.records.incidents if incident.jobs_wait}
-        kept = _kept(attached, [alert for alert in sent if alert.incident in waiting])
+        kept = _kept(attached, [alert for alert in sent if alert.incident in urgent])
         paged = {alert.incident for alert in (*attached, *kept) if alert.severity is Severity.PAGE}
         needed = (self._with_thread(one, of_fault, of_incident) for one in stand_ins if one.incident not in paged)
         return sorted((*attached, *kept, *needed), key=urgency)

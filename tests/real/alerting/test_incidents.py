@@ -5,84 +5,24 @@ works after the end.
 """
 
 import re
-from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
-from typing import Any
 
 import pytest
-from support.alerting.receivers import Answer
+from support.alerting.notified import PAGE, PEER, NotifyingRig
 from support.e2e.rig import AWAY, HOME, Rig
 
-from monitor.daemon.components import Seams
 from monitor.model.request import Request, Verb
 from monitor.model.switch import SwitchKind
 from monitor.records.alert_names import INCIDENT
-from monitor.system.http import AsgiApp, HttpClient
+from monitor.system.http import HttpClient
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 
 pytestmark = pytest.mark.anyio
 MINUTE = 60.0
-PAGE = "https://monitor.example"
-PEER = "https://alertmanager.example"
-TIMING = {"poll": "30s", "cycle": "15s", "freshness": "90s", "quiet_start": "100s"}
-
-
-@dataclass
-class Inbox:
-    """The messages that Slack, PagerDuty and Alertmanager received, with their times."""
-
-    now: Callable[[], float]
-    slack: list[tuple[float, str]] = field(default_factory=list)
-    pagerduty: list[tuple[float, Any]] = field(default_factory=list)
-    alertmanager: list[tuple[float, Any]] = field(default_factory=list)
-
-
-@dataclass
-class Client:
-    """The HTTP client of one receiver."""
-
-    take: Callable[[Any], None]
-
-    async def request(self, _method: str, _path: str, /, *, headers: Mapping[str, str], json: Any) -> Answer:  # noqa: ARG002
-        self.take(json)
-        return Answer()
-
-    async def close(self) -> None:
-        """Do nothing; there is no connection to close."""
-
-
-class NotifyingRig(Rig):
-    """A rig whose daemon sends to Slack, PagerDuty and an Alertmanager, which gets incidents."""
-
-    def __post_init__(self) -> None:
-        (self.folder / "slack").write_text("https://slack.example/services/T0")
-        (self.folder / "key").write_text("R0123456789")
-        self.changes = {
-            "timing": TIMING,
-            "alertmanager": {"page_url": PAGE, "urls": [PEER], "incidents": True},
-            "notify": {
-                "slack": {"url_file": "slack"},
-                "pagerduty": {"key_file": "key", "url": "https://pagerduty.example"},
-            },
-        }
-        self.inbox = Inbox(lambda: self.clock.now())  # noqa: PLW0108 - there is no clock yet
-        super().__post_init__()
-
-    def seams(self, proxy: AsgiApp | None = None) -> Seams:
-        seams, inbox = super().seams(proxy), self.inbox
-        takes: dict[str, Callable[[Any], None]] = {
-            "https://slack.example": lambda body: inbox.slack.append((inbox.now(), body["text"])),
-            "https://pagerduty.example": lambda body: inbox.pagerduty.append((inbox.now(), body)),
-            PEER: lambda body: inbox.alertmanager.extend((inbox.now(), one) for one in body),
-        }
-
-        def http(url: str, timeout: float, tls: Any) -> Any:
-            return Client(takes[url]) if url in takes else seams.http(url, timeout, tls)
-
-        return replace(seams, http=http)
 
 
 async def region_dark(rig: NotifyingRig) -> None:
@@ -162,9 +102,9 @@ OUTAGES = {
         region_dark,
         (
             "failed over from eu-west to us-east; jobs are running there",
-            "Cluster is down: eu-west",
-            "Jobs are stranded: gpu and linux in eu-west",
-            "Resolved: Jobs are stranded",
+            "(gpu and linux). Cluster is down",
+            "arc-monitor stranded eu-west",
+            "Resolved: At least",
         ),
         (*SWITCHED, "Repair", "Failback"),
     ),
@@ -173,9 +113,8 @@ OUTAGES = {
         (
             "jobs are running there",
             "arc-monitor stranded eu-west",
-            "(pods can't be scheduled)",
-            "Jobs are stranded: gpu and linux in eu-west",
-            "Resolved: Jobs are stranded",
+            "jobs stranded in eu-west (gpu and linux). Runners aren't starting (pods can't be scheduled)",
+            "Resolved: At least",
         ),
         (*SWITCHED, "Repair", "End"),
         pages=True,
@@ -185,7 +124,9 @@ OUTAGES = {
         ("installed twice: linux in eu-west", "Outside peak hours", "`helm ", "Resolved: The same scale set"),
         (),
     ),
-    "GitHub": Outage(github, ("GitHub is degraded", "Resolved: GitHub is degraded"), ("Onset", "Detection", "End")),
+    "GitHub": Outage(
+        github, ("GitHub is degraded", "Resolved: At least", "GitHub is degraded"), ("Onset", "Detection", "End")
+    ),
     "standby dark, then the other fails": Outage(
         standby_dark,
         (
@@ -204,7 +145,8 @@ OUTAGES = {
 @pytest.mark.parametrize("name", OUTAGES)
 async def test_outage_is_one_incident_until_resolved(name: str, tmp_path: Path) -> None:
     outage = OUTAGES[name]
-    rig = NotifyingRig(tmp_path, pools=("linux", "gpu"), interval=60.0)
+    merged = {"alertmanager": {"page_url": PAGE, "urls": [PEER], "incidents": True}}
+    rig = NotifyingRig(tmp_path, pools=("linux", "gpu"), interval=60.0, changes=merged)
     await rig.run(5 * MINUTE)
     assert (rig.inbox.slack, rig.inbox.pagerduty) == ([], [])
     await outage.play(rig)

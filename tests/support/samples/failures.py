@@ -11,4 +11,4 @@ def failed(pool: str, cluster: str) -> Alert:
     labels |= {"subject": f"{pool}@{cluster}"}
     summary = headline("Runners hang", [labels])
     annotations = {"summary": summary, "description": "its evidence", "runbook_url": "https://x"}
-    return Alert(labels, annotations, NOW, title="Runners hang")
+    return Alert(labels, annotations, NOW, title="Runners hang", brief=("its evidence",))

@@ -258,7 +258,7 @@ def test_untrusted_text_cannot_mention_or_link_in_slack(text: str) -> None:
     alert = Alert(
         {"alertname": text, "severity": "page"}, {"summary": text, "description": text, "runbook_url": "https://x"}, NOW
     )
-    text = message([AlertUpdate(alert, NOW)], "")
+    text = message([AlertUpdate(replace(alert, brief=(text,)), NOW)], "")
     assert text.count("<") == 1
     assert "<https://x|Runbook>" in text
 

@@ -130,14 +130,13 @@ async def test_edit_and_reply_fit_and_keep_their_links(tmp_path: Path) -> None:
 @pytest.mark.parametrize("clusters", [1, 60])
 def test_long_message_is_shortened_but_keeps_commands_and_links(filler: str, clusters: int) -> None:
     remedy = f"west can run the jobs, though {filler * 2000}: `arc-monitor failover linux`"
-    annotations = {
-        "description": f"{remedy}\n{filler * 3000}\n$ arc-monitor explain linux",
-        "action_url": "https://x/act",
-    }
-    alerts = [failed("linux", f"east-{number}") for number in range(clusters)]
-    text = message(
-        [AlertUpdate(replace(one, annotations={**one.annotations, **annotations}), NOW) for one in alerts], ""
+    annotations, brief = (
+        {"remedy": remedy, "action_url": "https://x/act"},
+        (filler * 3000, "`arc-monitor explain linux`"),
     )
+    alerts = [failed("linux", f"east-{number}") for number in range(clusters)]
+    long = [replace(one, annotations={**one.annotations, **annotations}, brief=brief) for one in alerts]
+    text = message([AlertUpdate(one, NOW) for one in long], "")
     assert len(text.encode()) <= 4000
     for part in ("`arc-monitor failover linux`\n", "\n`arc-monitor explain linux`", "<https://x/act|Take action>"):
         assert part in text

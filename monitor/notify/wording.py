@@ -1,0 +1,81 @@
+"""Write the messages about an incident from its record: the impact on all its pools, the cause, then the next step.
+
+Alerts decide when a message is sent and how urgent it is. They add a line of their own only for what the record does
+not say, such as a switch that waits for approval.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from monitor.model.records import JobIncident
+from monitor.model.status import Status
+from monitor.model.text import count, inline, one_line
+from monitor.notify.alert import Alert, AlertUpdate, summary_of
+from monitor.records.incident_text import cause_sentence, impact_sentence, incident_title, response_sentence
+
+
+def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
+    """Return the updates with the present record of the incident that each one reports on."""
+    if not any(update.alert.incident for update in updates):
+        return tuple(updates)
+    incidents = {incident.id: incident for incident in status.records.incidents}
+    return tuple(replace(update, record=_record_for(update, incidents)) for update in updates)
+
+
+def _record_for(update: AlertUpdate, incidents: Mapping[str, JobIncident]) -> JobIncident | None:
+    alert = update.alert
+    incident = incidents.get(alert.incident)
+    if incident is None or incident.jobs_wait:
+        return incident
+    # Another problem that begins while an incident's jobs run again must not be announced with their past delay.
+    return incident if alert.restates or update.over or update.was or not alert.ends else None
+
+
+def lead(incident: JobIncident) -> str:
+    """Return the impact and the cause in one line: ``At least 20 linux jobs queued in eu-west. Cluster is down``."""
+    return inline(f"{incident_title(incident)}. {incident.cause.title or 'Cause unknown'}")
+
+
+def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
+    """Return the lines below the lead: the cause in full, what happened to jobs, and what was done about it."""
+    impact = incident.impact
+    # The cause is worded as the present state. Once it is gone, its title in the lead is enough.
+    is_present = (incident.jobs_wait or incident.mitigated) and not update.over
+    cause = cause_sentence(incident) if is_present else ""
+    sentences = [impact_sentence(impact) if impact.delayed or impact.lost else ""]
+    if 0 < impact.stranded < impact.queued:
+        sentences.append(f"The queue includes {count(impact.stranded, 'stranded job')}.")
+    sentences.append(response_sentence(incident))
+    return [line for line in (inline(cause), inline(" ".join(sentences))) if line]
+
+
+def next_step(alert: Alert, incident: JobIncident | None) -> str:
+    """Return what to do next. An alert's own remedy comes first, because its action link runs that command."""
+    return alert.annotations.get("remedy") or alert.step or (incident.next_step if incident else "")
+
+
+def summary(alike: Sequence[Alert], incident: JobIncident | None) -> str:
+    """Return one line for alerts with the same title."""
+    if incident is None or not alike[0].ends:
+        return summary_of(alike)
+    return lead(incident) if alike[0].restates else f"{lead(incident)}. {summary_of(alike)}"
+
+
+def annotations(update: AlertUpdate) -> dict[str, str]:
+    """Return the annotations that receivers get: those of the alert, led by its incident if it has one."""
+    alert, incident = update.alert, update.record
+    if incident is None:
+        return dict(alert.annotations)
+    step = one_line(next_step(alert, incident))
+    own = alert.annotations["description"].split("\n")
+    return {
+        **alert.annotations,
+        "summary": summary([alert], incident),
+        "description": "\n".join(distinct([f"{lead(incident)}.", *account(update, incident), step, *own])),
+        **({"next_step": step} if step else {}),
+    }
+
+
+def distinct(lines: Iterable[str]) -> list[str]:
+    """Return the lines without empty and repeated ones."""
+    return [line for line in dict.fromkeys(lines) if line]
