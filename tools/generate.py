@@ -101,18 +101,8 @@ same names and labels as the rules, so Alertmanager deduplicates them. For that 
 
 For more than one daemon, see [Several installations](replicas.md#several-installations).
 
-## Severities
-
-| severity | meaning |
-|---|---|
-| `page` | Jobs are queuing or failover is unavailable, and an operator can help now. |
-| `ticket` | Needs fixing, but is not urgent. |
-| `info` | Informational. |
-
-Alerts for findings inherit the finding's severity. An outage is only a ticket while an automatic failover is waiting
-for confirmation. You are paged if the failover is blocked or fails. You are also paged if jobs may have been queued
-for `queue_age` while neither GitHub nor their cluster could be read, and if three or more jobs are
-[stranded](runbooks/jobs-stranded.md).
+Alerts for findings inherit the finding's [severity](notifications.md#what-pages-and-what-is-a-ticket). A pushed alert
+that belongs to an incident begins with that incident's impact, cause and next step.
 
 ## Links
 
@@ -156,29 +146,8 @@ With `alertmanager.incidents: true`, arc-monitor also pushes one `ArcMonitorInci
 fault. It has an `incident` label, and the severity and text of the most urgent alert. A change of severity resolves the
 alert and starts a new one. The example configuration inhibits the individual alerts while it is firing.
 
-## Slack, PagerDuty and webhooks
-
-If you don't use Alertmanager, configure receivers under `notify`. The leader notifies Slack and PagerDuty when an
-incident starts, changes or ends. Webhooks get one message per alert. See the
-[example messages](../tests/real/alerting/messages) for a failover, a session conflict and a GitHub incident.
-
-- An outage is one incident, even if its cause changes. It is not resolved while its jobs are queued or stranded.
-- If jobs have been queued for 9 minutes, [an operator can help](history.md#incidents) and no other alert pages,
-  `ArcMonitorIncident` does.
-- With `notify.slack.bot`, each incident has one Slack message that is kept up to date. Updates go in its thread,
-  and escalations also appear in the channel. Messages are shortened to 4,000 bytes so that Slack doesn't split them.
-- Failed deliveries are retried every cycle and never delay monitoring.
-- The example's inhibition rules apply here too. With several GitHub connections, an outage of one also inhibits alerts
-  for the others.
-- After a restart, active alerts are sent to Slack and webhooks again. PagerDuty deduplicates them. Alerts that cleared
-  during the restart are resolved after `confirm_after` plus `clear_after`.
-
-PagerDuty doesn't notify responders about updates to an open incident. When an outage gets worse, arc-monitor therefore
-opens a new PagerDuty incident and resolves the previous one. That happens when:
-
-- the severity rises;
-- jobs start to queue more than 5 minutes after the page;
-- the recommended command no longer helps, for example because the standby has also failed.
+The example's inhibition rules also apply to [Slack, PagerDuty and webhooks](notifications.md). If jobs have been queued
+for 9 minutes, an operator can help and no other alert pages, these receivers get `ArcMonitorIncident`.
 
 ## How the alerts are tested
 

@@ -27,6 +27,7 @@ from monitor.system.paths import find_config
 if TYPE_CHECKING:
     from monitor.model.settings import Settings
     from monitor.onboard.check import Facts
+    from monitor.onboard.check.results import Row
     from monitor.onboard.discovery import Wanted
     from monitor.onboard.discovery_report import Discovery
 
@@ -38,6 +39,10 @@ def check(
     kubeconfig: KubeconfigOption = None,
     token_file: GitHubTokenOption = None,
     everything: Annotated[bool, typer.Option("--all", help="Also show the checks that passed.")] = False,
+    send_test: Annotated[
+        bool,
+        typer.Option("--send-test", help="Instead, send a test message to every receiver. It pages nobody."),
+    ] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
     """Check connectivity, permissions and the ARC setup.
@@ -46,10 +51,10 @@ def check(
 
     Exits with code 7 if a check failed, or 8 if a result is unknown.
     """
-    if config and (contexts or every):
+    if (config or send_test) and (contexts or every):
         option = "--context" if contexts else "--all-contexts"
-        raise UsageError(f"{option} can't be combined with --config")
-    if contexts or every or (missing := _missing(config)):
+        raise UsageError(f"{option} can't be combined with {'--config' if config else '--send-test'}")
+    if not send_test and (contexts or every or (missing := _missing(config))):
         why = "it only applies when checking a configuration file. Did you mean --all-contexts?"
         warn_ignored(why, all=everything)
         try:
@@ -66,10 +71,11 @@ def check(
     from monitor.onboard.check import Result, preflight, worst
     from monitor.onboard.check.results import data, table
 
-    rows = preflight(asyncio.run(_gather(load_settings(config))))
+    settings = load_settings(config)
+    rows = asyncio.run(_send_test(settings)) if send_test else preflight(asyncio.run(_gather(settings)))
     result = worst(rows)
     if output is Output.TABLE:
-        print_table(table(rows, everything=everything), crop=False)
+        print_table(table(rows, everything=everything or send_test), crop=False)
     else:
         print_data(data(rows, result), output)
     raise typer.Exit({Result.FAIL: Exit.CHECK_FAILED, Result.UNKNOWN: Exit.CHECK_UNKNOWN}.get(result, Exit.OK))
@@ -153,6 +159,17 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
         useful = [one for one in wanted.contexts if one in known and one not in out]
         return (wanted.command("config init", () if wanted.every else useful),)
     return () if wanted.every or set(known) <= set(wanted.contexts) else (wanted.command("check"),)
+
+
+async def _send_test(settings: "Settings") -> "Sequence[Row]":
+    from monitor.daemon.components import REAL
+    from monitor.onboard.check.notifications import send_test_messages
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
+
+    configure(replace(settings.log, level="error"))
+    timeout = settings.fleet.timing.request_timeout
+    return await send_test_messages(settings, lambda url, tls: REAL.http(url, timeout, tls), SystemClock().now())
 
 
 async def _gather(settings: "Settings") -> "Facts":

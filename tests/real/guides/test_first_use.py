@@ -10,6 +10,7 @@ from support.cli.site import HOME, PLAIN, TIMEOUT, Process, poll
 from support.docs.pages import DOCS, blocks
 from support.guides.steps import select
 from support.guides.terminal import monitored
+from support.redaction.receiver import receiver
 
 from monitor.cli.options import Exit
 from monitor.sim.server import held_port, write_files
@@ -101,6 +102,21 @@ def test_troubleshooting(guide, fleet):
         answers = guide.run(until="arc-monitor explain linux", exits={"arc-monitor explain": {Exit.UNHEALTHY}})
         assert all("scale set" in answer for answer in answers.values())
         guide.run(exits=NO_FAILED_CHECK)
+
+
+def test_notifications(guide, fleet):
+    with receiver() as received:
+        (guide.folder / "slack-url").write_text(f"{received.url}/services/T0")
+        (guide.folder / "pagerduty-key").write_text("planted0key")
+        notify = {
+            "slack": {"url_file": "slack-url"},
+            "pagerduty": {"key_file": "pagerduty-key", "url": received.url},
+            "webhook": {"url": f"{received.url}/hook"},
+        }
+        with monitored(guide, fleet, notify=notify, alertmanager={"urls": [received.url]}):
+            [output] = guide.run().values()
+    assert "4 passed, 0 warnings, 0 failed" in output
+    assert [b"Test message" in body for body in received.bodies.values()] == [True] * 4
 
 
 @pytest.mark.slow

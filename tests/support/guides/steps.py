@@ -88,6 +88,7 @@ _RUN = {
     ),
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
+    "test_notifications": select("docs/notifications.md"),
     "test_scenarios": select("docs/development/scenarios.md"),
     "test_troubleshooting": select("docs/troubleshooting.md") + select("docs/rbac.md"),
     "test_outage_and_review": [
