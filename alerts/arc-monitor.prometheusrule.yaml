@@ -41,7 +41,7 @@ spec:
         severity: page
       annotations:
         summary: arc-monitor is down
-        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+        description: Clusters are not being monitored. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
         runbook_url: http://localhost:9630/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorNoLeader
@@ -51,7 +51,7 @@ spec:
         severity: page
       annotations:
         summary: arc-monitor has no leader
-        description: Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
+        description: No arc-monitor replica holds the leader lease, so none can act on requests or make changes. Monitoring and alerting still work.
         runbook_url: http://localhost:9630/docs/runbooks/no-leader.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorLeaseStale
@@ -71,7 +71,7 @@ spec:
         severity: ticket
       annotations:
         summary: arc-monitor is falling behind
-        description: A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
+        description: A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic actions are briefly put on hold after a late cycle. Check for CPU throttling.
         runbook_url: http://localhost:9630/docs/runbooks/cycle-late.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorConfigReloadFailed
@@ -101,7 +101,7 @@ spec:
         severity: ticket
       annotations:
         summary: The credential for {{ $labels.cluster }} is about to expire
-        description: arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
+        description: arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster. Renew the credential in the cluster's kubeconfig.
         runbook_url: http://localhost:9630/docs/runbooks/credential-expiring.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorNotifyFailing
@@ -121,7 +121,7 @@ spec:
         severity: ticket
       annotations:
         summary: The flight recording on {{ $labels.instance }} has stopped
-        description: Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
+        description: Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring still works, but this period can't be replayed and reports will have no charts for it.
         runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorClockSkew
@@ -141,7 +141,7 @@ spec:
         severity: ticket
       annotations:
         summary: No successful poll of {{ $labels.target }} for {{ $value | humanizeDuration }}
-        description: Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown, so any failover that depends on it is blocked.
+        description: Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown.
         runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorSourceUnreadable
@@ -151,7 +151,7 @@ spec:
         severity: ticket
       annotations:
         summary: arc-monitor can no longer read {{ $labels.part }} from {{ $labels.source }}
-        description: Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
+        description: Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine.
         runbook_url: http://localhost:9630/docs/runbooks/source-unreadable.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorObserverBlind
@@ -160,7 +160,7 @@ spec:
       keep_firing_for: 5m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor has lost visibility{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic failover is on hold until arc-monitor has reliable data again.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic actions are on hold until arc-monitor has reliable data again.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorFollowerBlind
@@ -170,7 +170,7 @@ spec:
         severity: ticket
       annotations:
         summary: An arc-monitor follower has lost visibility
-        description: The leader is working normally. If this replica became the leader, automatic failover would be on hold.
+        description: The leader is working normally. If this replica became the leader, automatic actions would be on hold.
         runbook_url: http://localhost:9630/docs/runbooks/follower-blind.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorStoreUnwritable
@@ -178,7 +178,7 @@ spec:
       for: 1m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t write to its store{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Failover is unavailable because every switch must be saved before it starts. Check the store''s disk.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t save its history, and makes no change that it can''t save. Check the store''s disk.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-daemon
   - name: arc-monitor-github
@@ -189,7 +189,7 @@ spec:
       keep_firing_for: 5m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub is degraded ({{ $labels.subject }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub''s side, not in your clusters. Failover won''t help and is on hold.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub''s side, not in your clusters.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-github
     - alert: ArcMonitorBudgetLow
@@ -197,7 +197,7 @@ spec:
       for: 5m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The GitHub rate limit for {{ $labels.subject }} is almost exhausted{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests. Check whether another application is using the same token.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-github
     - alert: ArcMonitorBudgetShrinking
@@ -243,7 +243,7 @@ spec:
       for: 1m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren''t starting in {{ $labels.subject }} ({{ $labels.code }}). Its pools will fail over if their policy allows it. Run `arc-monitor explain {{ $labels.subject }}` for details.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren''t starting in {{ $labels.subject }} ({{ $labels.code }}). Run `arc-monitor explain {{ $labels.subject }}` for details.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorClusterUnreachable
@@ -251,7 +251,7 @@ spec:
       for: 5m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is unreachable{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down, so this alone won''t trigger a failover.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorMemberFailed
@@ -267,7 +267,7 @@ spec:
       for: 2m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: session conflict ({{ $labels.code }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped. Failover won''t resolve the conflict.'
+        description: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped.'
         runbook_url: http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorListenerCrashLoop

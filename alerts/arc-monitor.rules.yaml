@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: 'arc-monitor is down'
           description: >-
-            Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+            Clusters are not being monitored. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
           runbook_url: http://localhost:9630/docs/runbooks/down.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNoLeader
@@ -87,7 +87,7 @@ groups:
         annotations:
           summary: 'arc-monitor has no leader'
           description: >-
-            Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
+            No arc-monitor replica holds the leader lease, so none can act on requests or make changes. Monitoring and alerting still work.
           runbook_url: http://localhost:9630/docs/runbooks/no-leader.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorLeaseStale
@@ -112,7 +112,7 @@ groups:
         annotations:
           summary: 'arc-monitor is falling behind'
           description: >-
-            A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
+            A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic actions are briefly put on hold after a late cycle. Check for CPU throttling.
           runbook_url: http://localhost:9630/docs/runbooks/cycle-late.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorConfigReloadFailed
@@ -147,7 +147,7 @@ groups:
         annotations:
           summary: 'The credential for {{ $labels.cluster }} is about to expire'
           description: >-
-            arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
+            arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster. Renew the credential in the cluster's kubeconfig.
           runbook_url: http://localhost:9630/docs/runbooks/credential-expiring.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNotifyFailing
@@ -172,7 +172,7 @@ groups:
         annotations:
           summary: 'The flight recording on {{ $labels.instance }} has stopped'
           description: >-
-            Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
+            Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring still works, but this period can't be replayed and reports will have no charts for it.
           runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorClockSkew
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: 'No successful poll of {{ $labels.target }} for {{ $value | humanizeDuration }}'
           description: >-
-            Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown, so any failover that depends on it is blocked.
+            Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown.
           runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
           dashboard: /d/arc-monitor-daemon
       # Only fires for data that was readable an hour ago, since a permission may be withheld on purpose. Targets with
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: 'arc-monitor can no longer read {{ $labels.part }} from {{ $labels.source }}'
           description: >-
-            Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
+            Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine.
           runbook_url: http://localhost:9630/docs/runbooks/source-unreadable.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorObserverBlind
@@ -225,7 +225,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor has lost visibility{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic failover is on hold until arc-monitor has reliable data again.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic actions are on hold until arc-monitor has reliable data again.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorFollowerBlind
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: 'An arc-monitor follower has lost visibility'
           description: >-
-            The leader is working normally. If this replica became the leader, automatic failover would be on hold.
+            The leader is working normally. If this replica became the leader, automatic actions would be on hold.
           runbook_url: http://localhost:9630/docs/runbooks/follower-blind.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorStoreUnwritable
@@ -247,7 +247,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t write to its store{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't save its history, and makes no change that it can't save. Check the store's disk.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-daemon
 
@@ -261,7 +261,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub is degraded ({{ $labels.subject }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub's side, not in your clusters.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-github
       - alert: ArcMonitorBudgetLow
@@ -270,7 +270,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The GitHub rate limit for {{ $labels.subject }} is almost exhausted{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests. Check whether another application is using the same token.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-github
       - alert: ArcMonitorBudgetShrinking
@@ -325,7 +325,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren't starting in {{ $labels.subject }} ({{ $labels.code }}). Its pools will fail over if their policy allows it. Run `arc-monitor explain {{ $labels.subject }}` for details.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren't starting in {{ $labels.subject }} ({{ $labels.code }}). Run `arc-monitor explain {{ $labels.subject }}` for details.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorClusterUnreachable
@@ -334,7 +334,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is unreachable{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorMemberFailed
@@ -352,7 +352,7 @@ groups:
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: session conflict ({{ $labels.code }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped. Failover won't resolve the conflict.
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped.
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorListenerCrashLoop

@@ -91,7 +91,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Cluster east-1 is down (ControllerDown)
-        description: Jobs aren't starting in east-1 (ControllerDown). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
+        description: Jobs aren't starting in east-1 (ControllerDown). Run `arc-monitor explain east-1` for details.
         runbook_url: http://localhost:9630/docs/runbooks/controller-down.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
@@ -122,7 +122,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Cluster east-1 is unreachable
-        description: arc-monitor can't reach the Kubernetes API in east-1. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
+        description: arc-monitor can't reach the Kubernetes API in east-1. GitHub shows no sign that the cluster is down.
         runbook_url: http://localhost:9630/docs/runbooks/cluster-unreachable.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
@@ -186,7 +186,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'linux-x64@east-1: session conflict (DuplicateScaleSet)'
-        description: GitHub allows only one session per scale set, and the session for linux-x64@east-1 is held by another listener (DuplicateScaleSet). That listener may already have stopped. Failover won't resolve the conflict.
+        description: GitHub allows only one session per scale set, and the session for linux-x64@east-1 is held by another listener (DuplicateScaleSet). That listener may already have stopped.
         runbook_url: http://localhost:9630/docs/runbooks/duplicate-scale-set.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m

@@ -28,7 +28,7 @@ tests:
         reaction: hold
       exp_annotations:
         summary: GitHub is degraded (acme)
-        description: The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
+        description: The problem is on GitHub's side, not in your clusters.
         runbook_url: http://localhost:9630/docs/runbooks/github-unwell.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m
@@ -58,7 +58,7 @@ tests:
         reaction: hold
       exp_annotations:
         summary: The GitHub rate limit for acme is almost exhausted
-        description: arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
+        description: arc-monitor is polling less often to save requests. Check whether another application is using the same token.
         runbook_url: http://localhost:9630/docs/runbooks/github-budget.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m

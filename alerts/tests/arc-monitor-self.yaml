@@ -38,7 +38,7 @@ tests:
         severity: page
       exp_annotations:
         summary: arc-monitor is down
-        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+        description: Clusters are not being monitored. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
         runbook_url: http://localhost:9630/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -60,7 +60,7 @@ tests:
         severity: page
       exp_annotations:
         summary: arc-monitor is down
-        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+        description: Clusters are not being monitored. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
         runbook_url: http://localhost:9630/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -84,7 +84,7 @@ tests:
         severity: page
       exp_annotations:
         summary: arc-monitor has no leader
-        description: Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
+        description: No arc-monitor replica holds the leader lease, so none can act on requests or make changes. Monitoring and alerting still work.
         runbook_url: http://localhost:9630/docs/runbooks/no-leader.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
@@ -162,7 +162,7 @@ tests:
         severity: ticket
       exp_annotations:
         summary: The flight recording on a:9630 has stopped
-        description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
+        description: Nothing has been recorded for 15m 0s. Monitoring still works, but this period can't be replayed and reports will have no charts for it.
         runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -183,7 +183,7 @@ tests:
         severity: ticket
       exp_annotations:
         summary: The flight recording on a:9630 has stopped
-        description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
+        description: Nothing has been recorded for 15m 0s. Monitoring still works, but this period can't be replayed and reports will have no charts for it.
         runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
 - name: 'ArcMonitorConfigReloadFailed: a reload fails, and the next one succeeds'
@@ -248,7 +248,7 @@ tests:
         cluster: eu-west
       exp_annotations:
         summary: The credential for eu-west is about to expire
-        description: arc-monitor's token or certificate for eu-west expires in 30m 0s. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
+        description: arc-monitor's token or certificate for eu-west expires in 30m 0s. After that, arc-monitor can't monitor the cluster. Renew the credential in the cluster's kubeconfig.
         runbook_url: http://localhost:9630/docs/runbooks/credential-expiring.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 5h30m
@@ -271,7 +271,7 @@ tests:
         instance: a:9630
       exp_annotations:
         summary: arc-monitor is falling behind
-        description: A cycle on a:9630 ran 9s late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
+        description: A cycle on a:9630 ran 9s late. Automatic actions are briefly put on hold after a late cycle. Check for CPU throttling.
         runbook_url: http://localhost:9630/docs/runbooks/cycle-late.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
@@ -345,7 +345,7 @@ tests:
         target: cluster/east-1
       exp_annotations:
         summary: No successful poll of cluster/east-1 for 30m 0s
-        description: Polls of cluster/east-1 have been failing for 30m 0s. Its state is unknown, so any failover that depends on it is blocked.
+        description: Polls of cluster/east-1 have been failing for 30m 0s. Its state is unknown.
         runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
@@ -370,7 +370,7 @@ tests:
         target: github/acme
       exp_annotations:
         summary: No successful poll of github/acme for 20m 0s
-        description: Polls of github/acme have been failing for 20m 0s. Its state is unknown, so any failover that depends on it is blocked.
+        description: Polls of github/acme have been failing for 20m 0s. Its state is unknown.
         runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
@@ -400,7 +400,7 @@ tests:
         reaction: hold
       exp_annotations:
         summary: arc-monitor has lost visibility
-        description: Automatic failover is on hold until arc-monitor has reliable data again.
+        description: Automatic actions are on hold until arc-monitor has reliable data again.
         runbook_url: http://localhost:9630/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
@@ -430,7 +430,7 @@ tests:
         reaction: hold
       exp_annotations:
         summary: arc-monitor can't write to its store
-        description: Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
+        description: arc-monitor can't save its history, and makes no change that it can't save. Check the store's disk.
         runbook_url: http://localhost:9630/docs/runbooks/store-unwritable.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
@@ -464,7 +464,7 @@ tests:
         severity: ticket
       exp_annotations:
         summary: An arc-monitor follower has lost visibility
-        description: The leader is working normally. If this replica became the leader, automatic failover would be on hold.
+        description: The leader is working normally. If this replica became the leader, automatic actions would be on hold.
         runbook_url: http://localhost:9630/docs/runbooks/follower-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 30m
@@ -481,7 +481,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Cluster east-1 is down (RegionDark)
-        description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
+        description: Jobs aren't starting in east-1 (RegionDark). Run `arc-monitor explain east-1` for details.
         runbook_url: http://localhost:9630/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 60m
@@ -518,7 +518,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Cluster east-1 is down (RegionDark)
-        description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
+        description: Jobs aren't starting in east-1 (RegionDark). Run `arc-monitor explain east-1` for details.
         runbook_url: http://localhost:9630/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 80m
@@ -532,7 +532,7 @@ tests:
         reaction: hold
       exp_annotations:
         summary: arc-monitor has lost visibility
-        description: Automatic failover is on hold until arc-monitor has reliable data again.
+        description: Automatic actions are on hold until arc-monitor has reliable data again.
         runbook_url: http://localhost:9630/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 80m
@@ -565,7 +565,7 @@ tests:
         severity: ticket
       exp_annotations:
         summary: arc-monitor can no longer read events from cluster/eu-west
-        description: Reading events from cluster/eu-west worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
+        description: Reading events from cluster/eu-west worked an hour ago but is now failing. The runners themselves may be fine.
         runbook_url: http://localhost:9630/docs/runbooks/source-unreadable.md
         dashboard: /d/arc-monitor-daemon
   - <<: *unreadable
