@@ -82,7 +82,7 @@ def _groups(seen: GitHubObservation, groups: list[str]) -> Samples:
         counts = (seen.runners or {}).get(group)
         if counts is not None:
             yield RUNNERS(seen.connection, group, "busy", value=counts.busy)
-            yield RUNNERS(seen.connection, group, "idle", value=counts.online - counts.busy)
+            yield RUNNERS(seen.connection, group, "idle", value=counts.online - counts.working)
             yield RUNNERS(seen.connection, group, "offline", value=counts.offline)
         access = (seen.groups or {}).get(group)
         if access is not None and access.repositories is not None:

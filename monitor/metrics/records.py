@@ -4,8 +4,9 @@ from collections import Counter
 
 from monitor.metrics.exposition import Samples, counter, gauge
 from monitor.model.fleet import Pool
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.losses import LossCause, by_cause
-from monitor.model.records import NO_SAMPLE
+from monitor.model.records import NO_SAMPLE, PoolJobs
 from monitor.model.status import Status
 from monitor.model.text import HOUR
 from monitor.model.verdict import Severity
@@ -56,6 +57,11 @@ LOST = counter(
     "pool",
     "cause",
 )
+CUT_OFF = gauge(
+    "pool_cut_off_jobs",
+    "Jobs that were running in a cluster that went down and have not been re-run, without those in lost_jobs_total.",
+    "pool",
+)
 INCIDENTS = gauge(
     "incidents_open", "Open incidents. An incident is a period in which jobs are delayed or failing.", "severity"
 )
@@ -95,6 +101,7 @@ def _now(status: Status, pool: Pool) -> Samples:
         yield STATE(pool.name, jobs.service, value=1)
         for cluster, stranded in Counter(job.cluster for job in jobs.for_operator).items():
             yield STRANDED(pool.name, cluster, value=stranded)
+        yield CUT_OFF(pool.name, value=_cut_off(status, jobs))
         known = ((QUEUED, jobs.queued), (RUNNING, jobs.running), (LIMIT, jobs.limit))
         yield from (metric(pool.name, value=value) for metric, value in known if value is not None)
     trend = current_trend(status.records, pool.name)
@@ -106,6 +113,13 @@ def _now(status: Status, pool: Pool) -> Samples:
     yield TARGET(pool.name, value=objective.percent / 100)
     if objective.achieved is not None:
         yield ACHIEVED(pool.name, value=round(objective.achieved / 100, 4))
+
+
+def _cut_off(status: Status, jobs: PoolJobs) -> int:
+    """Return the lost jobs that only GitHub shows. A cluster that is down can't report the end of its runners."""
+    flows = (status.assessment.flows.get(member, UNKNOWN_FLOW) for member in {job.member for job in jobs.lost})
+    counted = {loss.run_id for flow in flows for loss in flow.losses}
+    return sum(job.found is None or job.found.run_id not in counted for job in jobs.lost)
 
 
 def _totals(status: Status, pool: Pool) -> Samples:

@@ -3,8 +3,9 @@
 from typing import Any
 
 from monitor.model.fleet import Thresholds
+from monitor.model.verdict import Health
 from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import lost_jobs, problems, runner_hours
+from tools.dashboards.records import lost_jobs, pool_states, problems, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -33,7 +34,7 @@ def fleet_overview() -> dict[str, Any]:
         "arc-monitor-fleet",
         "Queue times, cluster and GitHub health, and the active cluster for each pool.",
         {
-            "User impact": _impact(),
+            "User impact": [*_impact(), pool_states()],
             "Overview": _overview(),
             "Incidents and checklist": problems(),
             "Gates: desired and actual": _gates(),
@@ -42,6 +43,14 @@ def fleet_overview() -> dict[str, Any]:
             "Runner hours": runner_hours(),
         },
     )
+
+
+def _unhealthy_clusters() -> str:
+    """Return the query for the clusters that the status page does not count as healthy."""
+    # During an outage of GitHub no job starts anywhere, which says nothing about a cluster.
+    github_down = f"{health('arc_monitor_github_health', 'connection')} == {Health.FAILED.value}"
+    scale_sets = f"(pool_cluster:arc_monitor_member_health:max unless on () {github_down})"
+    return f"sum(max by (cluster) ({health('arc_monitor_cluster_health', 'cluster')} or {scale_sets}) > bool 0)"
 
 
 def _overview() -> list[Panel]:
@@ -68,9 +77,9 @@ def _overview() -> list[Panel]:
         ),
         Panel(
             "Unhealthy clusters",
-            "Clusters that are degraded, down or have no data.",
+            "Clusters that are degraded, down or have no data, or that have such a scale set.",
             "stat",
-            {"clusters": f"sum({health('arc_monitor_cluster_health', 'cluster')} > bool 0)"},
+            {"clusters": _unhealthy_clusters()},
             unit="none",
             width=4,
             height=4,

@@ -4,7 +4,7 @@ from typing import Any
 
 from monitor.model.fleet import Thresholds
 from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import lost_jobs, queue_time, runner_hours
+from tools.dashboards.records import lost_jobs, pool_states, queue_time, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -31,7 +31,7 @@ def pool_detail() -> dict[str, Any]:
         "arc-monitor-pool",
         "Queue times, failover decisions, gates, scale set health and standby readiness for a pool.",
         {
-            "User impact": _flow(),
+            "User impact": [*_flow(), pool_states()],
             "Queue time and objective": queue_time(),
             "Failover": _failover(),
             "Gates": _gates(),

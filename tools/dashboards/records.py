@@ -1,6 +1,7 @@
 """Rows for the fleet and pool dashboards: incidents, queue time with its objective, and runner hours."""
 
 from tools.dashboards.builder import Panel
+from tools.dashboards.words import SERVICE, SERVICES, readable
 
 _POOLS = '{pool=~"$pool"}'
 
@@ -12,6 +13,23 @@ def _of_pool(name: str, by: str = "pool") -> str:
 def _in_range(name: str, by: str) -> str:
     """Return the increase of a counter in the dashboard's time range; every replica counts the same."""
     return f"sum by ({by}) (max by (pool, region) (increase(arc_monitor_{name}{_POOLS}[$__range])))"
+
+
+def pool_states() -> Panel:
+    """Return the state of each pool, as the status page and ``arc-monitor status`` name it."""
+    numbered = (
+        f'{number} * max by (pool) (arc_monitor_pool_state{{state="{state}", pool=~"$pool"}})'
+        for number, state in enumerate(SERVICES)
+    )
+    return Panel(
+        "State",
+        "What each pool's jobs experience, in the words of the status page.",
+        "state-timeline",
+        {"{{pool}}": readable(f"({' or '.join(numbered)})")},
+        width=24,
+        height=6,
+        mapping=SERVICE,
+    )
 
 
 def problems() -> list[Panel]:
@@ -80,11 +98,13 @@ def queue_time() -> list[Panel]:
 def lost_jobs() -> Panel:
     """Return the jobs that lost their runner."""
     query = f"max by (pool, cause) (increase(arc_monitor_lost_jobs_total{_POOLS}[1h]))"
+    cut_off = f"max by (pool) (max_over_time(arc_monitor_pool_cut_off_jobs{_POOLS}[1h]))"
     return Panel(
         "Jobs that lost their runner",
-        "Jobs in the last hour whose runner pod ended early, by cause. The real number may be higher.",
+        "Jobs in the last hour whose runner pod ended early or whose cluster went down, by cause. "
+        "The real number may be higher.",
         "timeseries",
-        {"{{cause}}": f"sum by (cause) ({query})"},
+        {"{{cause}}": f"sum by (cause) ({query})", "cluster-down": f"sum({cut_off})"},
         unit="none",
         decimals=0,
         width=24,

@@ -1,6 +1,7 @@
 """Labels and colours of enum values, and queries that several dashboards use."""
 
 from monitor.model.github import ServiceStatus
+from monitor.model.service import Service
 from monitor.model.verdict import DecisionKind, Health
 
 _COLOURS = {Health.FAILED: "red", Health.BLIND: "purple", Health.DEGRADED: "yellow", Health.HEALTHY: "green"}
@@ -12,12 +13,25 @@ _DECISIONS = {
     DecisionKind.PROPOSE: "blue",
     DecisionKind.SWITCH: "purple",
 }
-HEALTH = {
-    health.value: ("no data" if health is Health.BLIND else health.word, colour) for health, colour in _COLOURS.items()
-}
+_HEALTH_WORDS = {Health.FAILED: "unhealthy", Health.BLIND: "no data"}
+HEALTH = {health.value: (_HEALTH_WORDS.get(health, health.word), colour) for health, colour in _COLOURS.items()}
 DECISION = {kind.value: (kind.word, colour) for kind, colour in _DECISIONS.items()}
 GREY = "#8a8f98"
 """Grey that is inconspicuous in light and dark mode; Grafana's own ``text`` colour stands out in bars."""
+SERVICES = {
+    Service.DOWN: "red",
+    Service.STALLED: "red",
+    Service.SLOW: "yellow",
+    Service.FULL: "yellow",
+    Service.UNKNOWN: "purple",
+    Service.SERVING: "green",
+    Service.IDLE: GREY,
+}
+"""Colours of service states, the worst first; that one is shown if replicas disagree."""
+SERVICE = {
+    number: ("no data" if state is Service.UNKNOWN else state.value, colour)
+    for number, (state, colour) in enumerate(SERVICES.items())
+}
 GATE = {0: ("closed", GREY), 1: ("open", "green")}
 WANTED = {0: ("closed", GREY), 1: ("open", "blue")}
 YES_NO = {0: ("no", "red"), 1: ("yes", "green")}
