@@ -1,6 +1,6 @@
 """Remember how pools are used, because a cluster that is down can no longer be queried.
 
-Two things are kept in memory: the demand of each member, and the repositories whose jobs its runners have run.
+It keeps in memory the demand of each member, and the repositories and runs whose jobs its runners have started.
 """
 
 from collections import defaultdict
@@ -12,7 +12,7 @@ from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
 from monitor.model.flow import UNKNOWN_FLOW
-from monitor.model.github import RunnerGroup
+from monitor.model.github import Run, RunnerGroup
 from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
 from monitor.model.verdict import Assessment, Health
@@ -61,6 +61,7 @@ class PoolUsage:
         self.groups: dict[str, Mapping[str, RunnerGroup]] = {}
         self._groups_at: dict[str, float] = {}
         self.rescues = PastRescues()
+        self._started_at: dict[tuple[str, Run], float] = {}
         self._installed: dict[str, tuple[str, str]] = {}
         self._observed_at: dict[str, float] = {}
 
@@ -90,11 +91,19 @@ class PoolUsage:
                     delays=fleet.delays,
                 )
 
-    async def sample(self, fleet: Fleet, clusters: Mapping[str, ClusterProbe], now: float) -> None:
-        """Remember the repositories of the jobs that the clusters have started since the last call."""
+    def sample(self, fleet: Fleet, clusters: Mapping[str, ClusterProbe], now: float) -> None:
+        """Remember the jobs that the clusters have started since the last call. No request is sent."""
+        self._started_at = {key: at for key, at in self._started_at.items() if now - at < fleet.delays.no_start}
         for cluster, probe in clusters.items():
             if runs := probe.started_runs():
                 self.note_runs(fleet, cluster, runs, now)
+                for repository, run_id in frozenset[Run]().union(*runs.values()):
+                    self._started_at[cluster, (repository.casefold(), run_id)] = now
+
+    def just_started(self, cluster: str, run: Run) -> bool:
+        """Return whether a cluster started a job of a run within ``Delays.no_start`` of the last ``sample``."""
+        repository, run_id = run
+        return (cluster, (repository.casefold(), run_id)) in self._started_at
 
     def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
         """Remember the repositories of the runs that have a job on a cluster's runners."""

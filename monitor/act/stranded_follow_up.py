@@ -95,7 +95,7 @@ class StrandedJobFollowUp:
         latest, self._latest = self._latest, None
         if latest is not None and self._clock.now() >= self._not_before:
             await self._follow(*latest)
-        await self._search.learn(self._clock.now())
+        self._search.learn(self._clock.now())
 
     async def _follow(self, assessment: Assessment, situation: Situation) -> None:
         view = StrandingEvidence(self._fleet, assessment, situation, self._search.usage.records)

@@ -15,11 +15,11 @@ from monitor.act.stranded_search import Found, StrandedJobSearch
 from monitor.decide.lost_jobs import reruns_lost_jobs
 from monitor.decide.manual import members_named, refuse_stopped
 from monitor.decide.rescue import RunDecision
-from monitor.decide.rescue_rules import BY_OPERATOR, IN_PROGRESS, blocks
+from monitor.decide.rescue_rules import BY_OPERATOR, IN_PROGRESS, JOB_STARTED, blocks
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
-from monitor.model.member_name import MemberName
+from monitor.model.member_name import MemberName, cluster_of
 from monitor.model.ports import Clock
 from monitor.model.request import Request, RequestState
 from monitor.model.rescue import AUTOMATIC, OwedRun, RescuedRun, is_rescue, owed_runs, runs_of
@@ -62,7 +62,7 @@ class Stranded:
             held = any(self._held(run, situation, assessment) for run in runs_of(request) if not run.over)
             return await self._rescue.go_on(request, lambda run: self._objection(run, situation, assessment), held=held)
         if is_rescue(request):
-            return await self._rescue.go_on(request)
+            return await self._rescue.go_on(request, self._started_meanwhile)
         if request.arguments.get("rescue") == "true" and not self._settings.on_command:
             why = "--rescue may not re-run anything, because automation.rescue_repositories is an empty list."
             raise Refused("not-allowed", f"{why} Add repositories to it, or remove the key to allow all.")
@@ -99,7 +99,17 @@ class Stranded:
                 return f"{name} is paused"
             if state is not None and cluster in state.open and not run.lost:
                 return f"{name} is open in {cluster} again"
-        return ""
+        return self._started_meanwhile(run)
+
+    def _started_meanwhile(self, run: RescuedRun) -> str:
+        """Return an objection if a cancellation would interrupt a job that has started since the search.
+
+        A cluster that recovers starts its stranded jobs at once, and its runners show that before GitHub's lists do.
+        """
+        if run.repeatable or run.ended or run.lost:
+            return ""
+        started = self._search.just_started(run.key, map(cluster_of, run.members), self._clock.now())
+        return JOB_STARTED if started else ""
 
     def _held(self, run: RescuedRun, situation: Situation, assessment: Assessment) -> bool:
         """Return whether the guard delays the cancellation of a run. One with lost jobs has ended already."""

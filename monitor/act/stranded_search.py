@@ -135,12 +135,17 @@ class StrandedJobSearch:
         """Return what is known now. Later readings of the clusters must not be applied to earlier lists of jobs."""
         return StrandingEvidence(self._fleet, assessment, situation, dict(self.usage.records))
 
-    async def learn(self, now: float) -> None:
+    def learn(self, now: float) -> None:
         """Note which repositories use the pools now. Errors do not raise."""
         for connection, sources in self._sources.items():
             if sources.webhooks is not None:
                 self.usage.from_webhooks[connection].add(sources.webhooks(), now)
-        await self.usage.sample(self._fleet, self._clusters, now)
+        self.usage.sample(self._fleet, self._clusters, now)
+
+    def just_started(self, run: Run, clusters: Iterable[str], now: float) -> bool:
+        """Return whether one of these clusters has just started a job of a run, which GitHub may not list yet."""
+        self.usage.sample(self._fleet, self._clusters, now)
+        return any(self.usage.just_started(cluster, run) for cluster in clusters)
 
     async def find(self, members: Sequence[Member], situation: Situation, assessment: Assessment) -> Found:
         """Return the stranded jobs of these members, for an operator.

@@ -19,6 +19,7 @@ from monitor.model.verdict import Assessment, Block, BlockCode, GateState
 
 NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
 IN_PROGRESS = "arc-monitor is already re-running it"
+JOB_STARTED = "one of its jobs has started"
 
 NEWER_RUN = {
     NewerRun.SUPERSEDES: "a newer run has superseded it",

@@ -7,7 +7,7 @@ keep the daemon from cancelling it again.
 from dataclasses import replace
 from enum import Enum, auto
 
-from monitor.decide.rescue_rules import active_job, held_job
+from monitor.decide.rescue_rules import JOB_STARTED, active_job, held_job
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.github import Job
 from monitor.model.rescue import RescuedRun, RescueStage
@@ -143,7 +143,7 @@ def _changed(run: RescuedRun, found: RunJobs) -> str:
         return "" if found.conclusion else "it has already been re-run"
     stranded = _stranded(run, found)
     if _has_started(run, found) or (not run.repeatable and found.other_job_failed(stranded) != run.singly):
-        return "one of its jobs has started"
+        return JOB_STARTED
     if run.repeatable:
         survived = stranded and all(job.conclusion == "success" for job in stranded)
         return "its jobs have succeeded after all" if survived else held_job(found, repeatable=True)

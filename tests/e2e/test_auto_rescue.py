@@ -11,6 +11,7 @@ from support.e2e.rig import AWAY, HOME, Killed
 from monitor.decide.rescue import MOST_TRIES
 from monitor.model.errors import Unauthorised
 from monitor.model.request import Verb
+from monitor.model.rescue import is_rescue
 from monitor.observe.github.workflows import GitHubJobs
 from monitor.sim.build import Layout, scale_set_name
 from monitor.sim.jobs import JobState
@@ -138,6 +139,24 @@ async def test_running_job_that_github_still_lists_as_queued_is_not_touched(tmp_
     await outage.rig.run(240)
     assert [(outage.writes(one), one.state) for one in running] == [([], JobState.RUNNING)] * 5
     assert outage.ran_away(job)
+
+
+async def test_job_that_starts_between_the_search_and_the_cancellation_is_not_interrupted(tmp_path: Path) -> None:
+    outage = await Outage(tmp_path).start()
+    outage.faults.start("job_lists_lag", seconds=30.0)
+    (job,) = outage.strand()
+    await outage.fail_over()
+    for _ in range(30):
+        await outage.rig.daemon.follow_up()
+        if any(map(is_rescue, await outage.rig.store.open_requests())):
+            break
+        await outage.rig.run(1)
+    outage.faults.clear("runners_pending", cluster=HOME)
+    outage.rig.clock.advance(5)
+    await outage.rig.daemon.poll(f"cluster/{HOME}")
+    assert job.state is JobState.RUNNING
+    await outage.rig.run(60)
+    assert (outage.writes(), job.conclusion) == ([], "success")
 
 
 async def test_job_assigned_after_the_gate_closed_is_re_run(tmp_path: Path) -> None:
