@@ -45,6 +45,9 @@ def with_reading(
         record = replace(record, assigned_at=demand.at)
     if demand.waiting or demand.full or not serves:
         return record
+    # A pod that crashes at startup counts as a runner for a moment, so it takes two readings to end a wait.
+    if before is not None and before.demand.waiting:
+        return record
     # A cluster whose listener hangs wants no runners either, so it takes a job start or a long healthy time as proof.
     proofs = [
         record.kept_up,

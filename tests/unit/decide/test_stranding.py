@@ -104,6 +104,14 @@ def test_member_keeps_up_only_while_open_and_without_backlog(demand, healthy, se
     assert record.kept_up == kept_up
 
 
+@pytest.mark.parametrize(("waiting", "kept_up"), [((1, 0, 1), None), ((1, 0, 0), NOW - 60)])
+def test_runner_that_is_seen_only_once_does_not_prove_that_a_member_keeps_up(waiting, kept_up) -> None:
+    record = None
+    for jobs in waiting:
+        record = with_reading(record, Demand(NOW, jobs), healthy=True, serves=True, started_at=NOW, delays=DELAYS)
+    assert record.kept_up == kept_up
+
+
 def failed_over() -> Scene:
     """eu-west was closed 1000 s ago; us-east serves."""
     scene = Scene()
