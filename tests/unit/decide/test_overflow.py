@@ -4,19 +4,22 @@ from dataclasses import replace
 
 import pytest
 from support.decide import spoilers
-from support.decide.scene import AP, EU, NOW, US, Scene, decided, intent, pool
+from support.decide.scene import AP, EU, NOW, US, Scene, decided, intent, pool, verdict
 
 from monitor.decide import decide
 from monitor.decide.overflow_blocks import PER_DAY, PER_HOUR
 from monitor.model.fleet import GateStrategy, Mode, Order, Overflow, Policy, Serve
+from monitor.model.flow import Backlog
 from monitor.model.service import Relief, Service
+from monitor.model.signal import Path
 from monitor.model.switch import Fence, Outcome, Phase, PoolState, Routine, StepRecord, SwitchKind
-from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health
+from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, SubjectKind
 
 HOLD, RETRY, FAILED_HOLD, BUSY_STANDBY = 120, 60, 600, 900
 HOME, STANDBY, THIRD = (f"linux@{cluster}" for cluster in (EU, US, AP))
 OPEN_STANDBY, SHED_LOAD = Relief(overflow=True, reason="Jobs are queued"), Relief(overflow=True, shed=True)
 ON_LOAD = Policy(mode=Mode.AUTO, overflow=Overflow.ON_LOAD)
+OWN_JOB = Backlog(Path.KUBERNETES, 1, 5.0, NOW, 0.0)
 THREE = pool(groups=("arc-eu", "arc-us", "arc-ap"), clusters=(EU, US, AP))
 
 
@@ -237,6 +240,15 @@ def test_standby_that_swallows_jobs_closes_while_the_active_member_runs_jobs(hom
     assert step(past(scene, Routine.OVERFLOW, 10)) == ((Routine.OVERFLOW_FAILED, US) if closes else None)
 
 
+@pytest.mark.parametrize(("oldest", "closes"), [(10, False), (60, True)])
+def test_reopened_member_without_data_closes_only_once_a_job_is_late(oldest, closes):
+    scene = scene_of(overflow=(US,)).flow(HOME, Service.FULL).flow(STANDBY, Service.DOWN, waiting=1, oldest=oldest)
+    fence = Fence(US, "s-1", NOW - 1000, "no runner starts")
+    scene.states["linux"] = replace(scene.states["linux"], fences=(fence,))
+    scene.put(verdict(SubjectKind.MEMBER, STANDBY, Health.BLIND))
+    assert step(past(scene, Routine.OVERFLOW, 10)) == ((Routine.OVERFLOW_FAILED, US) if closes else None)
+
+
 def test_failed_overflow_is_closed_and_not_failed_over():
     decision = decided(scene_of(overflow=(US,)).fail(STANDBY))
     assert (decision.wanted, decision.relief.code) == (False, Routine.OVERFLOW_FAILED)
@@ -353,6 +365,8 @@ def test_shedding_does_not_cut_off_another_pool():
     [
         ({"service": Service.IDLE}, {"service": Service.SERVING}, 5 * HOLD, (Routine.SHED_END, EU)),
         ({"service": Service.IDLE}, {"service": Service.SERVING}, 5 * HOLD - 1, None),
+        ({"service": Service.IDLE, "waiting": 1}, {"service": Service.SERVING}, 5 * HOLD, (Routine.SHED_END, EU)),
+        ({"service": Service.SERVING, "backlog": OWN_JOB}, {"service": Service.SERVING}, 5 * HOLD, None),
         ({"service": Service.SLOW, "waiting": 4}, {"service": Service.SERVING}, 900, None),
         ({"service": Service.SLOW, "waiting": 4}, {"service": Service.FULL}, 5, None),
         ({"service": Service.SERVING, "waiting": 1}, {"service": Service.FULL}, 5, (Routine.SHED_END, EU)),
