@@ -5,6 +5,8 @@ stored. Of the others it is only known that a cluster lacks their runners, or th
 rebuilt from the readings, and keep their age from cycle to cycle on the assumption that the oldest job starts first.
 """
 
+import math
+from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -200,6 +202,11 @@ class _Sources:
 
     def _unnamed(self, left_behind: Sequence[UnfinishedJob], before: PoolJobs) -> Iterator[UnfinishedJob]:
         """Yield the jobs that only the readings of the clusters and of GitHub show."""
+        for members in self._by_queue():
+            yield from self._unnamed_in_queue(members, left_behind, before)
+
+    def _by_queue(self) -> Iterable[list[Member]]:
+        """Return the members that may have queued jobs, grouped by the list in which GitHub shows those jobs."""
         closed = {name for switch in self.switches for name in shut_members(switch)}
         if self.state is not None:
             closed.update(member_name(self.pool.name, cluster) for cluster in (*self.state.shed, *self.state.fenced))
@@ -209,19 +216,33 @@ class _Sources:
             has_jobs = member.cluster in self.open or member.name in closed or member.gate.variable
             if has_jobs and (flow.backlog or flow.queued):
                 by_queue[member.queue_name].append(member)
+        return by_queue.values()
+
+    def _unnamed_in_queue(
+        self, members: Sequence[Member], left_behind: Sequence[UnfinishedJob], before: PoolJobs
+    ) -> Iterator[UnfinishedJob]:
+        """Yield the jobs without a name of members that share one of GitHub's lists.
+
+        The search, the clusters and GitHub's list show the same jobs, and each job must be counted once. If 2 jobs have
+        a name, the clusters lack 3 further runners and GitHub lists 9 jobs, then 4 jobs are known only from the list.
+        """
         named = Counter(job.member for job in left_behind)
-        for members in by_queue.values():
-            counts = self._beyond(named, members)
-            # GitHub does not show which scale set has a queued job, so all members that can take it report it.
-            longest = max(members, key=self._listed)
-            listed = self._listed(longest)
-            counts[longest.name] += max(0, listed - len(left_behind) - sum(counts.values()))
-            elsewhere = len(left_behind) + sum(counts.values()) - counts[longest.name] - named[longest.name]
-            for member in members:
-                times = _queue_times(self._flow(member), listed)[elsewhere:] if member is longest else []
-                ages = self._ages(member, counts[member.name] + named[member.name], times, before)
-                for since in ages[named[member.name] :]:
-                    yield UnfinishedJob(member.name, self._state(member, since), since)
+        in_cluster = self._without_runner(named, members)
+        # GitHub does not show which scale set has a queued job, so all members that can take it report it. What only
+        # the list shows is booked to the member that reports the most.
+        longest = max(members, key=self._listed)
+        listed, accounted_for = self._listed(longest), len(left_behind) + sum(in_cluster.values())
+        for member in members:
+            own = named[member.name] + in_cluster[member.name]
+            if member is longest:
+                # The oldest jobs of the list are taken to be those of the other members, which keeps the ages low.
+                times = _queue_times(self._flow(member), listed)[accounted_for - own :]
+                ages = self._ages(member, own, max(0, listed - accounted_for), times, before)
+            else:
+                ages = self._ages(member, own, 0, [], before)
+            # The oldest ones are those with a name, which are in the record already.
+            for since in ages[named[member.name] :]:
+                yield UnfinishedJob(member.name, self._state(member, since), since)
 
     def _blocked(self, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
         """Return the jobs that GitHub assigns to no open member. They may include those that are recorded for it."""
@@ -230,26 +251,31 @@ class _Sources:
         known = sum(job.member == member.name for job in recorded) if times else 0
         return [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[known:]]
 
-    def _beyond(self, named: Counter[str], members: Sequence[Member]) -> dict[str, int]:
+    def _without_runner(self, named: Counter[str], members: Sequence[Member]) -> dict[str, int]:
         """Return for each member how many runners it lacks beyond those of the jobs that have a name.
 
-        If several members have stopped, the search can't tell which of them has a job.
+        If several members have stopped, the search can't tell which of them has a job. Say it has booked 5 jobs to a
+        member that lacks 3 runners. Then 2 of them are on another stopped member, and must not be counted there again.
         """
-        counts = {member.name: self._missing(member) - named[member.name] for member in members}
-        misplaced = -sum(counts[one.name] for one in members if counts[one.name] < 0 and self._missing(one))
+        missing = {member.name: self._missing(member) for member in members}
+        # A member that lacks no runner at all may be unreadable, so it says nothing about the jobs booked to it.
+        misplaced = sum(max(0, named[name] - lacking) for name, lacking in missing.items() if lacking)
+        counts = {}
         for member in members:
-            own = max(0, counts[member.name])
-            taken = min(misplaced, own) if self._flow(member).service in _STOPPED else 0
-            counts[member.name], misplaced = own - taken, misplaced - taken
-        return {member.name: 0 if self._has_no_others(member) else counts[member.name] for member in members}
+            unnamed = max(0, missing[member.name] - named[member.name])
+            named_elsewhere = min(misplaced, unnamed) if self._flow(member).service in _STOPPED else 0
+            misplaced -= named_elsewhere
+            counts[member.name] = 0 if self._has_no_others(member) else unnamed - named_elsewhere
+        return counts
 
     def _missing(self, member: Member) -> int:
         """Return the jobs for which a member's cluster lacks a runner, without those that are lost or cancelled."""
         flow, now = self._flow(member), self.assessment.at
         if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
             return 0  # without a listener and a controller, the number of runners is never corrected
-        if flow.service in KEEPS_UP:
-            return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
+        # ARC also lacks the runner of a job that has just ended, so a first reading counts only if GitHub agrees.
+        if flow.service in KEEPS_UP or (flow.service is Service.FULL and not flow.backlog.waited):
+            return min(flow.backlog.missing, flow.queued or 0)
         freed = (
             job.freed_at for job in self._found() if job.member == member.name and job.freed_at and not job.may_start
         )
@@ -269,18 +295,44 @@ class _Sources:
         flow = self._flow(member)
         # After a variable has moved, a working member keeps the jobs that name its scale set (scenario J2b).
         if member.cluster in self.open or (member.gate.variable and flow.service is Service.FULL):
-            return flow.queued or 0 if flow.service in BEHIND or flow.state in _HARMED else 0
-        return flow.queued or 0 if flow.service in _STOPPED and member.name in self._searching() else 0
+            counts = flow.service in BEHIND or flow.state in _HARMED
+        else:
+            counts = flow.service in _STOPPED and member.name in self._searching()
+        # A job that was queued a moment ago may be starting on any member, and the list is some seconds old.
+        return _queued_by(flow, self.assessment.at - self.fleet.delays.demand_lag) if counts else 0
 
-    def _ages(self, member: Member, count: int, listed: Sequence[float], before: PoolJobs) -> list[float]:
-        """Return since when each of a member's ``count`` jobs has waited at the latest, oldest first."""
-        flow, now, count = self._flow(member), self.assessment.at, min(count, MOST_JOBS)
+    def _ages(
+        self, member: Member, in_cluster: int, only_listed: int, times: Sequence[float], before: PoolJobs
+    ) -> list[float]:
+        """Return since when each of a member's jobs has waited at the latest, oldest first.
+
+        Args:
+            member: whose jobs they are.
+            in_cluster: number of the jobs that have a name, or whose runner its cluster lacks.
+            only_listed: number of the further jobs that GitHub lists.
+            times: when the jobs in GitHub's list were queued, as far as that is known.
+            before: the record of the previous cycle.
+        """
+        count = min(in_cluster + only_listed, MOST_JOBS)
+        # GitHub's list can keep its length while its jobs change, so an age is carried over only if the list has none.
+        carried = self._carried_ages(member, min(in_cluster, count) if len(times) >= count else count, before)
+        return [min(pair) for pair in zip_longest(carried, times[:count], fillvalue=self.assessment.at)]
+
+    def _carried_ages(self, member: Member, count: int, before: PoolJobs) -> list[float]:
+        """Return since when a member's ``count`` jobs have waited, going by the previous cycle; oldest first.
+
+        The oldest job is assumed to start first. If jobs had waited since 10:00, 10:01 and 10:02 and two are left,
+        these have waited since 10:01 and 10:02. If there are four, the last one is new.
+        """
         if not count:
             return []
-        oldest = now - flow.backlog.waited if flow.backlog else now
-        kept = [max(job.since, oldest) for job in before.waiting if job.member == member.name][-count:]
-        own = [oldest, *kept[1:], *[now] * (count - max(1, len(kept)))]
-        return [min(pair) for pair in zip_longest(own, listed[:count], fillvalue=now)]
+        backlog, now = self._flow(member).backlog, self.assessment.at
+        oldest = now - backlog.waited if backlog else now
+        earlier = [max(job.since, oldest) for job in before.waiting if job.member == member.name]
+        still_waiting = earlier[-count:]
+        new = [now] * (count - len(still_waiting))
+        # The wait of the oldest job is measured, and replaces the assumption.
+        return [oldest, *[*still_waiting, *new][1:]]
 
     def _state(self, member: Member, since: float) -> JobState:
         """Return the state of a job without a name. The search usually finds a stranded one long before this."""
@@ -313,13 +365,22 @@ def _state_of(job: StrandedJob, now: float) -> JobState | None:
     return JobState.LOST if job.lost else JobState.STRANDED
 
 
+def _queued_by(flow: Flow, time: float) -> int:
+    """Return how many of the jobs that GitHub lists were queued by a time; all if their times are unknown."""
+    queued, times = flow.queued or 0, flow.queued_at
+    return queued * bisect_right(times, time) // len(times) if times else queued
+
+
 def _queue_times(flow: Flow, count: int) -> list[float]:
-    """Return since when each of the jobs that GitHub lists has waited at the latest. Only some times are kept."""
+    """Return since when each of the jobs that GitHub lists has waited at the latest.
+
+    Of a long list only every n-th time is kept. A job between two samples gets the later one.
+    """
     times, count = flow.queued_at, min(count, MOST_JOBS)
     if not times or not flow.queued:
         return []
-    step = -(-flow.queued // len(times))
-    return [times[index] for number in range(count) if (index := -(-number // step)) < len(times)]
+    step = math.ceil(flow.queued / len(times))
+    return [times[index] for number in range(count) if (index := math.ceil(number / step)) < len(times)]
 
 
 def _busy(flow: Flow, runners: Runners | None) -> int | None:
