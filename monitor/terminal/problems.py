@@ -20,11 +20,11 @@ def incident_lines(incident: IncidentDoc, detail: int) -> Iterator[Line]:
     yield Line(f"{incident.cause_title}. Duration: {span(incident.duration)}{state}.", indent=2)
     if detail > 1:
         yield Line(f"{incident.impact.sentence} {incident.response}".rstrip(), indent=2)
-    found = _COMMAND.fullmatch(incident.next_step)
+    words, command = words_and_command(incident.next_step)
     if detail > 1:
-        yield Line(found[1] if found else incident.next_step, indent=2, lead="Next: ")
-    if detail and found:
-        yield Line(found[2], indent=2, lead="$ ", style="bold", whole=True)
+        yield Line(words, indent=2, lead="Next: ")
+    if detail and command:
+        yield Line(command, indent=2, lead="$ ", style="bold", whole=True)
 
 
 def leading_incident_lines(incident: IncidentDoc) -> Iterator[Line]:
@@ -41,7 +41,13 @@ def checklist_lines(checklist: Sequence[ChoreDoc], most: int | None = None) -> I
     for chore in shown:
         yield Line(chore.summary, lead="- ", style=_STYLES.get(chore.severity, ""))
         if most is None and chore.next_step:
-            found = _COMMAND.fullmatch(chore.next_step)
-            yield Line(found[1] if found else chore.next_step, indent=2)
-            if found:
-                yield Line(found[2], indent=2, lead="$ ", whole=True)
+            words, command = words_and_command(chore.next_step)
+            yield Line(words, indent=2)
+            if command:
+                yield Line(command, indent=2, lead="$ ", whole=True)
+
+
+def words_and_command(step: str) -> tuple[str, str]:
+    """Return a next step without the command in backticks at its end, and that command; empty if it has none."""
+    found = _COMMAND.fullmatch(step)
+    return (found[1], found[2]) if found else (step, "")

@@ -26,7 +26,7 @@ from monitor.records.wording import (
 )
 from monitor.status.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc, shown_role
 from monitor.system.terminal import GAP, ROOM, Line, Listing, clock, date, page, rule
-from monitor.terminal.problems import checklist_lines, incident_lines, leading_incident_lines
+from monitor.terminal.problems import checklist_lines, incident_lines, leading_incident_lines, words_and_command
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
 LEGEND = "! = differs from the desired state   ? = no data"
@@ -231,8 +231,9 @@ def _headline(document: StatusDocument, stale: str) -> list[RenderableType]:
     title, sentence = (plain(head.title), _STYLES.get(head.level, "")), plain(head.sentence)
     when = _WHEN.get(head.attention, "")
     if head.incident:
-        step = Text(f"Next: {plain(head.remedy or head.next_step)}", style="bold")
-        return [Text.assemble(title), Text(f"{sentence}{when}"), step, Text()]
+        words, command = words_and_command(plain(head.remedy or head.next_step))
+        commands = [_unwrapped(Text(f"$ {command}", style="bold"))] if command else []
+        return [Text.assemble(title), Text(f"{sentence}{when}"), Text(f"Next: {words}"), *commands, Text()]
     if head.remedy:
         return [Text.assemble(title), Text(plain(head.remedy), style="bold"), Text(f"{sentence}{when}"), Text()]
     return [Text.assemble(title, f"  {sentence}{when}"), Text()]

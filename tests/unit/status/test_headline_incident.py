@@ -52,8 +52,9 @@ def test_headline_counts_the_other_incidents():
 @pytest.mark.parametrize("screen", [overview, status_table])
 def test_status_says_impact_cause_and_next_step_once(screen):
     text = shown(screen(document(outage(samples.all_healthy))))
-    title, cause, step, *_ = text.splitlines()
-    assert (cause, step) == (f"{PENDING.sentence} Needs attention now.", f"Next: {STEP}")
+    title, cause, step, command, *_ = text.splitlines()
+    assert cause == f"{PENDING.sentence} Needs attention now."
+    assert (step, command) == ("Next: Add nodes:", "$ kubectl get nodes")
     assert text.count(title) == 1
 
 
