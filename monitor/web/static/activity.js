@@ -56,7 +56,7 @@ function switchEvent(what) {
 function eventList(name, events) {
   return h("ol", { class: "events", "aria-label": name }, events.map((item) => h("li", {},
     quiet(stamp(item.at)),
-    h("strong", {}, listed(item.pools.map((pool) => pool || "All pools"), 2)),
+    h("strong", {}, item.pools.includes("") ? "All pools" : listed(item.pools, 2)),
     h("span", {}, badge(label(item.what)), " ", withCode(item.sentence),
       item.by ? quiet(` (${item.by})`) : null, item.incident ? [" ", h("a", { href: `/incidents/${item.incident}` }, "Incident")] : null))));
 }

@@ -16,7 +16,7 @@ from support.web.sample_history import aside
 from support.web.site import LastShown, WebServer, serving
 from support.web.tokens import TOKEN
 
-from monitor.model.records import Cause
+from monitor.model.records import Cause, IncidentState
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
@@ -73,13 +73,33 @@ def test_overview_updates_itself_and_announces_each_change_once(browser: Browser
     page.get_by_role("searchbox").focus()
     for queued in (3, 4, 5):
         site.show(fleets.with_incident(healthy(), ["gpu-a100"], fleets.PENDING, Service.STALLED, queued))
-        expect(page.get_by_text(f"At least {queued} jobs queued. 1 of 3 pools affected.")).to_be_visible()
+        expect(page.get_by_text(f"At least {queued} jobs queued. Runners aren't starting. 1 of 3")).to_be_visible()
     assert page.evaluate("window.said") == ["1 open incident"]
     expect(page).to_have_title("1 open incident · arc-monitor")
     expect(pool_names(page).first).to_have_text("gpu-a100")
     site.show(healthy())
     expect(heading(page)).to_have_text("No open incidents")
     expect(page.get_by_role("searchbox")).to_be_focused()
+
+
+def test_mitigated_incident_stays_on_the_page(browser: Browser, site: WebServer) -> None:
+    status = fleets.with_incident(healthy(), ["gpu-a100"], fleets.DOWN, Service.SERVING, 0)
+    [incident] = status.records.incidents
+    incident = replace(
+        incident, state=IncidentState.RESOLVED, open_pools=(), cause_remains=True, failed_over_to=("east-1",)
+    )
+    site.show(replace(status, records=replace(status.records, incidents=(incident,))))
+    expect(heading(visit(browser, site))).to_have_text("1 mitigated incident")
+    for path in ("", "incidents", "pools/gpu-a100"):
+        row = visit(browser, site, path).get_by_role("region", name="Mitigated").get_by_role("listitem")
+        expect(row).to_contain_text(f"{fleets.DOWN.sentence}Failed over to east-1.")
+
+
+def test_phone_shows_the_whole_cause(browser: Browser, site: WebServer) -> None:
+    cause = replace(fleets.PENDING, sentence="Runners aren't starting. " * 8 + "Cause: Insufficient cpu.")
+    site.show(fleets.with_incident(healthy(), ["gpu-a100"], cause, Service.STALLED, 3))
+    shown = visit(browser, site, viewport=SIZES["phone"]).get_by_text("Cause: Insufficient cpu.")
+    assert shown.evaluate("element => element.scrollHeight <= element.clientHeight")
 
 
 NOTICES = [
@@ -324,7 +344,7 @@ def test_page_without_scripts_shows_the_problem_and_its_command(browser: Browser
     page = browser.new_page(java_script_enabled=broken != "no JavaScript")
     page.route("**/static/parts.js", lambda route: route.abort())
     page.goto(site.url)
-    expect(heading(page)).to_contain_text("linux-x64 in east-1")
+    expect(heading(page)).to_contain_text("At least 14 linux-x64 jobs queued in east-1")
     expect(page.locator(".banner")).to_contain_text("arc-monitor approve p-2ea862f8")
     expect(page.locator("#link")).to_have_text("Not live")
     expect(page.locator(".summary")).to_contain_text("gpu-a100: ")

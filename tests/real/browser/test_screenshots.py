@@ -16,14 +16,22 @@ __all__ = ["browser"]
 pytestmark = [pytest.mark.real("chromium"), pytest.mark.slow]
 
 TRUTH = {
-    "paused": ("Cluster is down: linux, gpu in eu-west; new jobs are queuing", "arc-monitor failover linux", "now"),
-    "observe": (
-        "Runners aren't starting: linux, gpu in eu-west; new jobs are queuing",
+    "paused": (
+        "queued in eu-west (gpu and linux). Cluster eu-west (region eu) is down",
         "arc-monitor failover linux",
         "now",
     ),
-    "second-region": ("linux, gpu in us-east; new jobs are queuing", "arc-monitor switchover --back s-", "now"),
-    "both-regions": ("No cluster can run jobs for linux, gpu", "Fix us-east first: `kubectl", "now"),
+    "observe": (
+        "queued in eu-west (gpu and linux). Runners aren't starting",
+        "arc-monitor failover linux",
+        "now",
+    ),
+    "second-region": (
+        "queued in us-east (gpu and linux). Runners aren't starting",
+        "arc-monitor switchover --back s-",
+        "now",
+    ),
+    "both-regions": ("us-east (gpu and linux). Runners aren't starting", "Fix us-east first: `kubectl", "now"),
     "github-down": ("GitHub is having problems", "", "working hours"),
     "dark-standby": (
         "No data from the standby: gpu, linux in us-east; jobs are running in eu-west",
@@ -32,7 +40,7 @@ TRUTH = {
     ),
     "after-github": ("Recovering: eu-west, us-east; jobs are running", "", "none"),
 }
-"""What a reader must understand within five seconds: title, command, and when to act."""
+"""What a reader must understand within five seconds: impact and cause, command, and when to act."""
 
 
 @pytest.mark.full
@@ -42,7 +50,7 @@ def test_outage_has_the_expected_headline_and_fits_the_screen(browser: Browser, 
         rig, status = apart.submit(asyncio.run, NIGHTS[night](tmp_path)).result()  # type: ignore[arg-type]
     headline = document(status).headline
     title, remedy, attention = TRUTH[night]
-    assert title in headline.title
+    assert title in f"{headline.title}. {headline.sentence}"
     assert remedy in headline.remedy
     assert bool(remedy) == bool(headline.remedy)
     assert headline.attention == attention
