@@ -32,7 +32,8 @@ def incident_title(incident: JobIncident) -> str:
     if ongoing and impact.queued:
         return _counted(incident, impact.queued, "stranded" if impact.stranded == impact.queued else "queued")
     if not ongoing and impact.delayed:
-        return _counted(incident, impact.delayed, "delayed")
+        lost = f" and {count(impact.lost, 'job')} lost" if impact.lost else ""
+        return _counted(incident, impact.delayed, f"delayed{lost}")
     if impact.lost:
         return _counted(incident, impact.lost, "lost")
     return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"

@@ -167,7 +167,7 @@ class IncidentTracker:
         if own:
             return with_confirmed_cause(_ongoing(advanced, own, status), members, status)
         state = _quiet_state(pools, self._clear_since)
-        advanced = replace(advanced, state=state, next_step=_QUIET_STEPS[state])
+        advanced = replace(advanced, state=state, next_step=_quiet_step(state, pools, status))
         if advanced.jobs_wait:
             return with_confirmed_cause(advanced, members, status)
         advanced = with_present_cause(advanced, members, lost, status)
@@ -235,11 +235,16 @@ class IncidentTracker:
             self._current[incident.id] = incident
 
 
-_QUIET_STEPS = {
-    IncidentState.RESOLVED: "",
-    IncidentState.RECOVERING: "No action needed. Jobs are starting on time again.",
-    IncidentState.UNKNOWN: "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`",
-}
+def _quiet_step(state: IncidentState, pools: Sequence[str], status: Status) -> str:
+    """Return the next step of an incident in which no job is seen to be held up."""
+    if state is IncidentState.RESOLVED:
+        return ""
+    if state is IncidentState.RECOVERING:
+        return "No action needed. Jobs are starting on time again."
+    # The open clusters work, so only the search in a closed one keeps the state unknown.
+    if all(_can_tell(status, name) for name in pools):
+        return "New jobs can start again. The search for stranded jobs continues: `arc-monitor stranded`"
+    return "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`"
 
 
 def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> JobIncident:

@@ -11,6 +11,7 @@ from support.records.rigs import MINUTE, RecordingRig
 
 from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
+from monitor.records.incident_text import cause_sentence
 from monitor.reports.outage import outage
 from monitor.sim.build import Layout
 from monitor.sim.traffic import PlannedJob, queue_run
@@ -92,18 +93,26 @@ async def report_of(rig, incident):
     return outage(incident.id, history, switches, await rig.store.pools(), rig.clock.now(), rig.incidents)
 
 
+def cause_and_step(incident):
+    return f"{cause_sentence(incident)} {incident.next_step}"
+
+
 async def test_mitigated_incident_follows_failover_reruns_and_lost_jobs_until_its_cause_is_gone(tmp_path):
     policy = {"defaults": {"mode": "auto", "overflow": "on-load", "rescue": "auto"}}
     rig = RecordingRig(tmp_path, pools=("linux", "gpu"), sentinels=REPOSITORIES, interval=40, changes=policy)
     await rig.run(4 * MINUTE)
     rig.world.faults.start("region_dark", cluster=HOME)
-    await rig.run(13 * MINUTE)
+    said = set()
+    await rig.run(13 * MINUTE, watch=lambda status: said.update(map(cause_and_step, status.records.incidents)))
+    assert not [words for words in said if "Earlier problem" in words]
+    assert any("The search for stranded jobs continues" in words for words in said)
     made = document(rig.status)
     [incident], [failover] = made.overview.mitigated, [one for one in made.switches if one.kind == "failover"]
     assert (made.overview.incidents, incident.state, incident.mitigated) == ([], "resolved", True)
     assert (incident.code, failover.id in incident.switches) == ("RegionDark", True)
     assert incident.impact.jobs_lost == rig.world.counts()[HOME].conclusions["failure"]
     assert incident.impact.reruns == rig.world.counts()[HOME].conclusions["cancelled"]
+    assert f"delayed and {incident.impact.jobs_lost} jobs lost in {HOME}" in incident.title
     report = await report_of(rig, incident)
     for words in ("**Mitigated**", failover.id, f"Failed over to {AWAY}. Re-ran", "| Re-run |", "jobs lost"):
         assert words in report
