@@ -49,7 +49,15 @@ class Unreachable(Transient):
 
 
 class Unauthorised(MonitorError):  # noqa: N818
-    """Our token, certificate or permission is insufficient (401, 403, and 404 where GitHub hides data)."""
+    """Our token, certificate or permission is insufficient (401, 403, and 404 where GitHub hides data).
+
+    Attributes:
+        status: the HTTP status with which GitHub refused; 0 for any other reason, such as an unreadable token file.
+    """
+
+    def __init__(self, message: str, *, status: int = 0) -> None:
+        super().__init__(message)
+        self.status = status
 
 
 class NotFound(Unauthorised):

@@ -61,6 +61,7 @@ class Signal:
         detail: one line of text, without secrets and control characters.
         cause: why the answer is UNKNOWN; NONE otherwise.
         took: duration of the probe in seconds.
+        status: the HTTP status with which GitHub refused our credentials; 0 otherwise.
     """
 
     path: Path
@@ -69,6 +70,7 @@ class Signal:
     detail: str = ""
     cause: UnknownCause = UnknownCause.NONE
     took: float = 0.0
+    status: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,11 +81,13 @@ class Gap:
         part: name of the missing field, such as ``events``.
         reason: one line with the reason and, if known, the fix (for example the RBAC rule).
         cause: the kind of reason.
+        not_installed: the cluster has no such resource type, as one without ARC.
     """
 
     part: str
     reason: str
     cause: UnknownCause
+    not_installed: bool = False
 
 
 def not_before(stamp: float, instant: float) -> bool:

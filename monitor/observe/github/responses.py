@@ -141,11 +141,12 @@ def error_of(response: HttpResponse, what: str, *, github_now: float) -> Monitor
         return Transient(message, retry_after=_wait(response, github_now))
     match status:
         case 401:
-            return Unauthorised(f"{message}; check the token or App key")
+            return Unauthorised(f"{message}; check the token or App key", status=status)
         case 403:
-            return Unauthorised(f"{message}{_wanted(response)}")
+            return Unauthorised(f"{message}{_wanted(response)}", status=status)
         case 404:
-            return NotFound(f"{message}; it does not exist or the credentials lack access{_wanted(response)}")
+            reason = f"it does not exist or the credentials lack access{_wanted(response)}"
+            return NotFound(f"{message}; {reason}", status=status)
         case 409:
             return Conflict(message)
         case 410:
@@ -270,7 +271,8 @@ def signal_of(error: MonitorError | TimeoutError, path: Path, *, at: float, took
         answer, cause = Answer.BAD, UnknownCause.NONE
     else:
         answer = Answer.UNKNOWN
-    return Signal(path, answer, at, _text(error), cause, took)
+    status = error.status if isinstance(error, Unauthorised) else 0
+    return Signal(path, answer, at, _text(error), cause, took, status)
 
 
 def gap_of(part: str, error: MonitorError | TimeoutError, where: str = "") -> Gap:

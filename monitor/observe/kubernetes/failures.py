@@ -43,6 +43,7 @@ class Failure:
         reason: one line of text.
         expired: the continue token has expired (410); the list may be read again from the start.
         retry_after: seconds to wait by the API server's request (429); None if it gives no delay.
+        not_installed: the cluster has no such resource type.
     """
 
     answer: Answer
@@ -50,10 +51,11 @@ class Failure:
     reason: str
     expired: bool = False
     retry_after: float | None = None
+    not_installed: bool = False
 
     def gap(self, part: str) -> Gap:
         """Return the gap that this failure leaves in ``part``."""
-        return Gap(part, self.reason, self.cause)
+        return Gap(part, self.reason, self.cause, self.not_installed)
 
 
 def unreachable(reason: str) -> Failure:

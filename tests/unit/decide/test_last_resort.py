@@ -229,7 +229,8 @@ def test_pool_without_a_standby_can_switch_to_the_last_resort() -> None:
     (own,) = scene().pools
     alone = replace(own, members=own.members[:1])
     assert obstacles(fleet(alone)) == {}
-    assert list(obstacles(fleet(replace(alone, last_resort=None)))) == ["linux"]
+    assert alone.can_fail_over
+    assert not replace(alone, last_resort=None).can_fail_over
 
 
 def switch(ago: float, source: str, target: str, kind: SwitchKind = SwitchKind.FAILOVER):

@@ -1,5 +1,6 @@
 """Every way to connect to an API server: tokens, certificates, service account, proxies."""
 
+import asyncio
 import ssl
 import subprocess
 import sys
@@ -168,6 +169,37 @@ async def test_missing_service_account_is_reported(desk: TransportFactory, monke
 async def test_kubeconfig_proxy_is_used(desk: TransportFactory, plain: Server) -> None:
     cluster = {"server": "http://api.nowhere.invalid", "proxy-url": plain.url}
     assert (await list_pods(desk.open(cluster, {"token": TOKEN}))).status == 200
+
+
+async def test_access_proxy_is_reached_through_its_tunnel_with_a_client_certificate(
+    desk: TransportFactory, authority: Pair
+) -> None:
+    """As in Teleport's kubeconfigs, only the local tunnel leads to the server, whose certificate has another name."""
+
+    async def forward(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
+        while chunk := await source.read(2**16):
+            sink.write(chunk)
+        sink.close()
+
+    async def tunnel(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readuntil(b"\r\n\r\n")
+        inward, outward = await asyncio.open_connection("127.0.0.1", int(server.url.rpartition(":")[2]))
+        writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
+        await asyncio.gather(forward(reader, outward), forward(inward, writer), return_exceptions=True)
+
+    own, client = make_pair("server", authority, names=("kube.access.test",)), make_pair("developer", authority)
+    async with serve(Server({TOKEN}), own, authority) as server:
+        proxy = await asyncio.start_server(tunnel, "127.0.0.1", 0)
+        cluster = {
+            "server": f"https://127.0.0.1:{held_port()}",
+            "tls-server-name": "kube.access.test",
+            "proxy-url": f"http://127.0.0.1:{proxy.sockets[0].getsockname()[1]}",
+            "certificate-authority-data": base64ed(authority.certificate),
+        }
+        user = {"client-certificate-data": base64ed(client.certificate), "client-key-data": base64ed(client.key)}
+        answer = await list_pods(desk.open(cluster, user))
+        proxy.close()
+    assert (answer.status, server.seen[0][2]) == (200, "developer")
 
 
 async def test_environment_proxy_is_used_and_no_proxy_is_honoured(
