@@ -17,8 +17,8 @@ github:
     # https://acme.ghe.com/acme, https://ghes.example/acme, https://github.com/enterprises/acme,
     # https://github.com/acme/web.
     url: https://github.com/acme
-    # File containing a GitHub token, reloaded when it changes. Set exactly one of token_file,
-    # token_env or app.
+    # File containing a GitHub token, reloaded when it changes. Set at most one of token_file,
+    # token_env or app. Without any, only the clusters are monitored.
     token_file: /etc/arc-monitor/token
     # Environment variable containing a GitHub token.
     #token_env: GITHUB_TOKEN
@@ -87,7 +87,7 @@ pools:
     #last_resort_cost: '$0.006 a minute'
     # The pool's scale sets, one per cluster, in order of preference. Each member has these keys:
     #   cluster        The name of a cluster defined under 'clusters'.
-    #   runner_group   Runner group, one per cluster. Required unless gate is runs-on-variable.
+    #   runner_group   Runner group, one per cluster. Required unless gate is runs-on-variable or the scale set belongs to a repository.
     #   scale_set      Scale set name (runnerScaleSetName). Default: the pool name.
     #   namespace      Namespace of the AutoscalingRunnerSet. Default: any namespace.
     #   eligible       Set to false to never switch to this member.

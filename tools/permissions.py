@@ -9,12 +9,32 @@ from monitor.observe.github.auth import needed
 HEAD = """\
 # GitHub permissions
 
-This table lists the minimum permissions that a GitHub App or fine-grained token needs for each use. It shows the API
-name of each permission, followed by its name in GitHub's settings. The daemon narrows its tokens further, so reads use
-a token that can't write (see [GitHub](github.md)).
+Start without a token, and add only what you need. `arc-monitor check` reports a permission that is missing.
 
-`tests/e2e/test_permissions.py` verifies each organization-level use against a simulated GitHub. It must work with these
-permissions, and `arc-monitor check` must report any one that is missing.
+## No token
+
+`check`, `config init` and the daemon work with a kubeconfig alone. You get the state of every scale set, the causes of
+outages, lost runners, alerts and runner hours. The daemon can't see jobs that never reach a cluster, and can't tell a
+cluster that is down from one that it can't reach.
+
+## Read-only
+
+Create a GitHub App or a fine-grained token, and set `github.NAME.app` or `token_file`.
+
+- **Self-hosted runners: read** (organization) adds GitHub's view of runners and runner groups. That confirms an
+  outage, and shows which cluster is a standby.
+- **Actions: read** (repository, with *Metadata: read*) adds the queued jobs of the `sentinel_repositories`, the results
+  of jobs, `explain` for a job's URL, and reports without a daemon.
+- **Contents: read** (repository) is optional. It lets `check` and `explain` read `runs-on` in workflow files.
+
+A scale set that belongs to one repository, as on a personal account, needs *Administration: read* on that repository
+in place of *Self-hosted runners*.
+
+## Write access
+
+Only failover, re-runs, canary workflows and the Actions service need write access. The table shows the API name of
+each permission, followed by its name in GitHub's settings. An App's reads use a token that can't write (see
+[GitHub](github.md)).
 
 | use | mode | permissions | check that fails without the first permission |
 |---|---|---|---|
@@ -26,7 +46,7 @@ because other credentials [may see only part of a group's access list](github.md
 | feature | permission |
 |---|---|
 | a pool's `canary_workflow` | `actions=write` on its repository |
-| `rescue: auto`, and `arc-monitor stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
+| `rescue: auto`, `rescue_lost_jobs`, `stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
 | finding jobs that can't fail over, in workflow files | `contents=read`; an App uses it in a separate token |
 | re-running a lost job that ended as cancelled | `checks=read`, which shows that no user cancelled it |
 | enterprise runner groups | a classic token with `manage_runners:enterprise`; GitHub accepts no other type |

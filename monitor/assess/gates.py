@@ -62,6 +62,10 @@ class Gates:
             pool: the member's pool.
             observation: the newest one of the gate's GitHub connection; None if it is too old.
         """
+        ungated = member.gate.repository and not member.gate.variable
+        if not pool.can_fail_over and (ungated or pool.connection not in self._fleet.connections):
+            # There is no runner group, or it is never read. All jobs of the pool that run at all run here.
+            return GateState.OPEN, (True, "it is the pool's only cluster")
         match member.gate.strategy:
             case GateStrategy.RUNNER_GROUP_ACCESS:
                 key = member.gate.connection, member.gate.group, self._alike[pool.name]

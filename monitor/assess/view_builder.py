@@ -177,6 +177,8 @@ def _member(
     shared, spread = shares[key]
     remembered = memory.members.get(member.name, NO_MEMBER)
     gate, proof = gates.judge(member, pool, observation)
+    if github is None and remembered.started_at is not None:
+        gate = GateState.OPEN  # without a token the gate is never read, but a job has come through it
     thresholds = member_thresholds(fleet.thresholds, remembered.starts, usual)
     own_queue = observation.member_queues.get(member.name) if observation else None
     listeners = None

@@ -64,22 +64,26 @@ def init(
     if file == Path("-"):
         print(found.text, end="")
         return
+    _write_new(file, found.text)
+    questions = found.text.count("# ? ")
+    left = f" Review the {count(questions, 'line')} marked '# ?'." if questions else ""
+    print(f"Wrote {file} ({_sizes(found.settings)}).{left}")
+    if not wanted.token_file:
+        print("It needs no GitHub token. Its comments say what a read-only token would add.")
+    if len(found.settings.clusters) > 1:
+        print(f"To set up failover: {wanted.command('setup', () if every else wanted.contexts)}")
+        print(f"  Its plan includes a configuration that replaces {file}, which only monitors.")
+    print(f"Next: arc-monitor run --config {quoted(str(file))}")
+
+
+def _write_new(file: Path, text: str) -> None:
     try:
         with file.open("x", encoding="utf-8") as target:
-            target.write(found.text)
+            target.write(text)
     except FileExistsError:
         raise _exists(file) from None
     except OSError as error:
         raise Permanent(f"can't write {file}: {error.strerror}") from None
-    questions = found.text.count("# ? ")
-    left = f" Review the {count(questions, 'line')} marked '# ?'." if questions else ""
-    print(f"Wrote {file} ({_sizes(found.settings)}).{left}")
-    print(f"To set up failover: {wanted.command('setup', () if every else wanted.contexts)}")
-    print(f"  Its plan includes a configuration that replaces {file}, which only monitors.")
-    for name, host in found.tokens.items():
-        token = quoted(str(file.parent / name))
-        print(f"Next: (umask 077 && gh auth token --hostname {host} > {token})")
-    print(f"Next: arc-monitor run --config {quoted(str(file))}")
 
 
 def _exists(file: Path) -> Permanent:

@@ -48,7 +48,6 @@ from monitor.observe.github.auth import GhToken
 from monitor.observe.github.job_reader import JobReader
 from monitor.observe.github.runs_api import job_path, run_path
 from monitor.observe.github.user_token import LOOPBACK, user_token
-from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.onboard.discovery_report import Discovery
@@ -199,9 +198,10 @@ async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _
         try:
             trace = await probe.trace(job.runner) if job.runner else None
         except MonitorError as error:
-            reason = "" if str(error).endswith(NOT_INSTALLED) else str(error)
-            silent = bool(reason) and (await probe.poll()).signal.answer is Answer.UNREACHABLE
-            return _Read(reason=reason, silent=silent)
+            seen = await probe.poll()
+            if _without_arc(seen):
+                return _Read()
+            return _Read(reason=str(error), silent=seen.signal.answer is Answer.UNREACHABLE)
         if job.status == "completed":
             return _Read(trace)
         # Busy runners are counted only for named scale sets, and a job's labels may not include the name.
@@ -209,12 +209,14 @@ async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _
         names = folded(one.scale_set_name for one in seen.scale_sets or () if not missing_labels(job, one))
         if not names <= folded(job.labels):
             seen = await probe.poll(proving=names)
-    if seen.scale_sets is not None:
+    if seen.scale_sets is not None or _without_arc(seen):
         return _Read(trace, seen)
     reason = next((gap.reason for gap in seen.gaps if gap.part == "scale_sets"), seen.signal.detail)
-    return _Read(
-        trace, seen, "" if reason.endswith(NOT_INSTALLED) else reason, seen.signal.answer is Answer.UNREACHABLE
-    )
+    return _Read(trace, seen, reason, seen.signal.answer is Answer.UNREACHABLE)
+
+
+def _without_arc(seen: ClusterObservation) -> bool:
+    return any(gap.part == "scale_sets" and gap.not_installed for gap in seen.gaps)
 
 
 def _settings(read: Mapping[str, ClusterObservation], sources: Sources) -> Settings | None:
@@ -253,7 +255,7 @@ async def _login(
     owner = address.repository.partition("/")[0]
     host = urlsplit(address.origin).netloc.removeprefix("www.")
     own = connections_for(address, connections)
-    if own and not sources.token_file:
+    if own and own[0].has_credentials and not sources.token_file:
         return address, reading_access(own[0], address.repository), None
     named = host or os.environ.get("GH_HOST") or "github.com"
     scheme = "http" if urlsplit(address.origin).hostname in LOOPBACK else "https"  # tokens are not sent in the clear

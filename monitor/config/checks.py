@@ -22,7 +22,15 @@ from monitor.config.schema import (
     Root,
     TimingSection,
 )
-from monitor.config.settings import connection_of, github_url, group_name_of, merged_policy, resolve, scale_set_of
+from monitor.config.settings import (
+    connection_of,
+    credential_keys,
+    github_url,
+    group_name_of,
+    merged_policy,
+    resolve,
+    scale_set_of,
+)
 from monitor.config.units import format_duration
 from monitor.config.yaml_positions import Document, Flaw, Loc
 from monitor.model.fleet import GateStrategy, Mode, Pool, Serve
@@ -170,7 +178,7 @@ class _Check:
         seen: dict[tuple[str, str], str] = {}
         for name, section in self.root.github.items():
             loc = ("github", name)
-            yield from self._credentials(loc, section)
+            yield from self._credentials(name, section)
             try:
                 url = github_url(section.url)
             except ValueError as error:
@@ -192,14 +200,26 @@ class _Check:
                     f"connection '{other}' already points to this {level}; use one connection per {level}",
                 )
 
-    def _credentials(self, loc: Loc, section: GitHubSection) -> Iterator[Flaw]:
-        given = [key for key in ("token_file", "token_env", "app") if getattr(section, key) is not None]
-        if not given:
-            yield self.flaw(loc, "no credentials; set token_file, token_env or app", key=True)
+    def _credentials(self, name: str, section: GitHubSection) -> Iterator[Flaw]:
+        loc, given = ("github", name), credential_keys(section)
+        if not given and (use := next(self._uses_of_github(name, section), "")):
+            yield self.flaw(loc, f"no credentials, which {use} needs; set token_file, token_env or app", key=True)
         elif len(given) > 1:
             yield self.flaw(
                 (*loc, given[1]), f"only one type of credentials is allowed, found {' and '.join(given)}", key=True
             )
+
+    def _uses_of_github(self, name: str, section: GitHubSection) -> Iterator[str]:
+        """Yield the settings that would silently do nothing if a connection had no credentials."""
+        yield from (key for key in ("sentinel_repositories", "actions_service") if getattr(section, key))
+        if self.root.webhook.secret_file is not None:
+            yield "webhook"
+        for pool in self.root.pools.values():
+            if (pool.github or next(iter(self.root.github))) != name:
+                continue
+            yield from (key for key in ("last_resort", "canary_workflow") if getattr(pool, key))
+            if (mode := merged_policy(self.root, pool)["mode"]) is not Mode.OBSERVE:
+                yield f"{mode} mode"
 
     def _sentinels(self, loc: Loc, section: GitHubSection, url: GitHubUrl) -> Iterator[Flaw]:
         for index, repository in enumerate(section.sentinel_repositories):

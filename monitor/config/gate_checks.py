@@ -7,6 +7,7 @@ from monitor.config.problems import dotted
 from monitor.config.schema import GitHubSection, PoolSection, Root
 from monitor.config.settings import (
     DEFAULT_GROUP,
+    can_fail_over,
     connection_of,
     github_url,
     group_name_of,
@@ -60,7 +61,9 @@ class _Gates:
         """
         reported: set[str] = set()
         for name, pool, connection, _, url in self.known():
-            if pool.gate is not _VARIABLE and url.scope is Scope.REPOSITORY and connection not in reported:
+            # A pool with one cluster needs no gate, so it may belong to a repository without naming a variable.
+            needs_group = pool.gate is _MOVE or (pool.gate is not _VARIABLE and can_fail_over(pool))
+            if needs_group and url.scope is Scope.REPOSITORY and connection not in reported:
                 reported.add(connection)
                 why = _WHY_ORGANISATION.format(host=url.host, owner=url.owner)
                 yield self.flaw(
@@ -158,14 +161,14 @@ class _Gates:
             )
         for index, member in enumerate(pool.members):
             where = (*loc, "members", index)
-            if member.runner_group is None and pool.gate is not _VARIABLE:
+            if member.runner_group is None and pool.gate is not _VARIABLE and url.scope is not Scope.REPOSITORY:
                 yield self.flaw(
                     (*where, "runner_group"),
                     "missing key; expected the scale set's runner group (one per cluster)",
                     key=True,
                 )
             grouped = member.runner_group not in {None, DEFAULT_GROUP}
-            if pool.gate is _VARIABLE and grouped and url.scope is Scope.REPOSITORY:
+            if grouped and url.scope is Scope.REPOSITORY and (pool.gate is _VARIABLE or not can_fail_over(pool)):
                 yield self.flaw(
                     (*where, "runner_group"),
                     "repository scale sets don't have runner groups; remove this key",

@@ -291,8 +291,8 @@ class GitHubSection(Section):
     )
     token_file: FilePath | None = Field(
         default=None,
-        description="File containing a GitHub token, reloaded when it changes. Set exactly one of token_file,"
-        " token_env or app.",
+        description="File containing a GitHub token, reloaded when it changes. Set at most one of token_file,"
+        " token_env or app. Without any, only the clusters are monitored.",
         examples=["/etc/arc-monitor/token"],
     )
     token_env: EnvironmentName | None = Field(
@@ -486,7 +486,8 @@ class MemberSection(Section):
     cluster: Text = Field(description="The name of a cluster defined under 'clusters'.")
     runner_group: Text | None = Field(
         default=None,
-        description="Runner group, one per cluster. Required unless gate is runs-on-variable.",
+        description="Runner group, one per cluster. Required unless gate is runs-on-variable or the scale set belongs"
+        " to a repository.",
     )
     scale_set: Text | None = Field(
         default=None, description="Scale set name (runnerScaleSetName). Default: the pool name."

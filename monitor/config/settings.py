@@ -117,6 +117,16 @@ def connection_of(root: Root, pool: PoolSection) -> tuple[str, GitHubSection]:
     return name, root.github[name]
 
 
+def credential_keys(section: GitHubSection) -> list[str]:
+    """Return the keys with credentials that a connection sets."""
+    return [key for key in ("token_file", "token_env", "app") if getattr(section, key) is not None]
+
+
+def can_fail_over(pool: PoolSection) -> bool:
+    """Return ``Pool.can_fail_over`` for a pool as it is written."""
+    return len(pool.members) > 1 or pool.last_resort is not None
+
+
 def github_url(url: str) -> GitHubUrl:
     """Parse ``url`` if it is an organization's, a repository's or an enterprise's, and safe to send a token to.
 
@@ -170,8 +180,7 @@ def merged_policy(root: Root, pool: PoolSection) -> dict[str, Any]:
     policy = {key: getattr(pool if key in pool.model_fields_set else root.defaults, key) for key in keys}
     if policy["max_switches_per_day"] == 0 and "overflow" not in pool.model_fields_set | root.defaults.model_fields_set:
         policy["overflow"] = Overflow.NEVER
-    alone = len(pool.members) == 1 and pool.last_resort is None
-    if alone and policy["mode"] is Mode.AUTO and "mode" not in pool.model_fields_set:
+    if not can_fail_over(pool) and policy["mode"] is Mode.AUTO and "mode" not in pool.model_fields_set:
         policy["mode"] = Mode.OBSERVE
     return policy
 
@@ -232,7 +241,7 @@ def _fleet(root: Root) -> Fleet:
             for name, section in root.clusters.items()
         },
         pools={name: _pool(root, name, pool) for name, pool in root.pools.items()},
-        connections=tuple(root.github),
+        connections=tuple(name for name, section in root.github.items() if credential_keys(section)),
         timing=resolve(root.timing),
         thresholds=_thresholds(root.thresholds),
         pace=Pace(root.automation.max_at_once, root.automation.region_gap),

@@ -175,8 +175,9 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
         for name, access in settings.connections.items()
         if access.webhook
     }
+    readable = {name: access for name, access in settings.connections.items() if access.has_credentials}
     github: dict[str, GitHubProbe] = {}
-    for name, access in settings.connections.items():
+    for name, access in readable.items():
         pools = _pools_of(settings, name)
         alike = (
             clients[name] is past.clients.get(name)
@@ -189,7 +190,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     ended_jobs = {
         name: _kept(past.jobs.github, name, alike=clients[name] is past.clients.get(name))
         or EndedJobs(access.url, clients[name], clock)
-        for name, access in settings.connections.items()
+        for name, access in readable.items()
     }
     jobs = JobSources({name: probe.jobs for name, probe in clusters.items() if probe.jobs}, ended_jobs, webhooks)
     return Probes(clients, clusters, github, webhooks, page, jobs)

@@ -498,6 +498,7 @@ class Fleet:
     """All watched pools, clusters and connections.
 
     Attributes:
+        connections: names of those that are read. A pool's connection is missing if it has no credentials.
         members: every member, pool by pool, in order of preference; ``places`` also includes the last resorts.
         alike: by pool name, a number shared by all pools with the same gates, and therefore the same access.
     """

@@ -90,7 +90,7 @@ while, so switches that still have to open a gate come first (``decide.pace.in_o
 class GitHubAccess:
     """Access to one organisation, repository or enterprise of one GitHub.
 
-    Exactly one of ``token_file``, ``token_env``, ``app`` is set.
+    At most one of ``token_file``, ``token_env``, ``app`` is set. Without any, the daemon reads only the clusters.
 
     Attributes:
         sentinel_repositories: names (without owner) of repositories whose queued jobs are watched; full names for an
@@ -115,6 +115,11 @@ class GitHubAccess:
     webhook: bool = False
     runs: bool = False
     write_spacing: float = WRITE_SPACING
+
+    @property
+    def has_credentials(self) -> bool:
+        """Whether a token or an App is configured."""
+        return bool(self.token_file or self.token_env or self.app)
 
 
 @dataclass(frozen=True, slots=True)

@@ -326,8 +326,9 @@ class Assessment:
         return self.verdicts[Subject(SubjectKind.CLUSTER, name)]
 
     def github(self, connection: str) -> Verdict:
-        """Return the verdict of GitHub for a connection; raise KeyError if there is no such connection."""
-        return self.verdicts[Subject(SubjectKind.GITHUB, connection)]
+        """Return the verdict of GitHub for a connection. One without credentials is never read, so it has no data."""
+        subject = Subject(SubjectKind.GITHUB, connection)
+        return self.verdicts.get(subject) or Verdict(subject, Health.BLIND, self.at, Health.BLIND, self.at, 0)
 
     @property
     def observer(self) -> Verdict:

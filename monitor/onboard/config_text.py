@@ -14,6 +14,16 @@ from monitor.model.urls import Scope
 STORE = "arc-monitor.db"
 """The store is beside the configuration, so that a first run needs no write permission elsewhere."""
 
+_SLACK = (
+    "# To get messages in Slack, save the URL of an incoming webhook in a file, and uncomment this line.",
+    "#notify: {slack: {url_file: slack-url}}",
+)
+_RERUNS = (
+    "# To re-run jobs that lost their runner, uncomment these lines. Only this needs a token with 'Actions: write'.",
+    "#defaults: {mode: propose}",
+    "#automation: {rescue_lost_jobs: [OWNER/REPO/test.yml]}  # workflows that can safely run twice",
+)
+
 _FAILBACK = {"failback": "auto", "failback_after": "3m", "cooldown": "5m", "max_switches_per_day": "48"}
 
 
@@ -23,6 +33,7 @@ class ConnectionEntry:
 
     Attributes:
         credentials: the lines for its token or App, without indentation.
+        signs_in: whether those lines are in force. If they are comments, so are the keys that need them.
         sentinels: as the configuration names them.
         questions: what the operator should check.
     """
@@ -32,6 +43,7 @@ class ConnectionEntry:
     credentials: tuple[str, ...]
     sentinels: tuple[str, ...] = ()
     questions: tuple[str, ...] = ()
+    signs_in: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,24 +118,32 @@ def config_text(
         *_clusters(clusters),
         *_skipped(skipped or {}),
         "",
-        *_defaults(pools, enabled=automation),
-        "",
-        *_repeatable(repeatable),
         "pools:",
         *(line for pool in pools for line in _pool(pool, name_connection=len(connections) > 1)),
         "",
         f"store: {{sqlite: {STORE}}}",
+        "",
+        *_SLACK,
+        "",
+        *(_defaults(pools, enabled=automation) if automation or _can_fail_over(pools) else _RERUNS),
+        *_repeatable(repeatable),
     ]
     if any(line.lstrip().startswith("# ?") for line in lines):
         header = [*header, "", "Lines that begin with '# ?' need your input."]
     return "\n".join([*(f"# {line}".rstrip() for line in header), "", *lines]) + "\n"
 
 
+def _can_fail_over(pools: Sequence[PoolEntry]) -> bool:
+    return any(len(pool.members) > 1 for pool in pools)
+
+
 def _connection(connection: ConnectionEntry) -> Iterator[str]:
     yield f"  {flow(connection.name)}:"
     yield f"    url: {flow(connection.url)}"
     yield from (f"    {line}" for line in connection.credentials)
-    if connection.sentinels:
+    if not connection.signs_in:
+        yield f"    #sentinel_repositories: {flow(list(connection.sentinels or ('web', 'api')))}"
+    elif connection.sentinels:
         yield "    # The busiest repositories that use these pools. Their queued jobs show user impact."
         yield f"    sentinel_repositories: {flow(list(connection.sentinels))}"
     else:
@@ -153,7 +173,8 @@ def _defaults(pools: Sequence[PoolEntry], *, enabled: bool) -> Iterator[str]:
     """Yield the settings that suit the pools' layout, each with its reason."""
     off = "" if enabled else "#"
     if not enabled:
-        yield "# Recommended for failover. To enable a setting, uncomment it and the 'defaults' line."
+        yield "# Recommended for failover. Only these settings need a token with write access (docs/permissions.md)."
+        yield "# To enable a setting, uncomment it and the 'defaults' line."
     yield f"{off}defaults:"
     yield f"  {off}mode: propose"
     if pools and all(pool.serve_all for pool in pools):
@@ -171,13 +192,13 @@ def _repeatable(files: Sequence[str]) -> Iterator[str]:
     """Yield the candidates commented out: only their authors know that they deploy nothing."""
     if not files:
         return
+    yield ""
     yield "# These pull request workflows have cancel-in-progress and no environment, so they may be repeatable."
     yield f"# Gain: {REPEATABLE_GAIN}"
     yield f"# Cost: {REPEATABLE_COST}"
     yield "#automation:"
     yield "#  repeatable_workflows:"
     yield from (f"#    - {flow(pattern)}" for pattern in patterns(files))
-    yield ""
 
 
 def _pool(pool: PoolEntry, *, name_connection: bool) -> Iterator[str]:

@@ -34,7 +34,7 @@ from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.check.results import ClusterFacts
 from monitor.onboard.check_facts.cluster import facts_of
 from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, left_out, registered_at
-from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft
+from monitor.onboard.draft import TOKEN_FILE, FoundCluster, GitHubAnswers, draft
 from monitor.onboard.names import CANARY_REPOSITORY, short_names
 
 SOURCE = "generated configuration"
@@ -133,7 +133,7 @@ async def discover(
         if ask_github:
             found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
         else:
-            found = replace(found, settings=parse(draft(drafted, wanted.token_file), SOURCE))
+            found = replace(found, settings=parse(draft(drafted, wanted.token_file or TOKEN_FILE), SOURCE))
         alive = {name: probes[name] for name in seen}
         unread = [context for context, one in out.items() if one.why is Absence.UNREADABLE]
         return replace(await judge(found, alive, clock, on_progress), compare=_compare(wanted, unread))
@@ -196,7 +196,8 @@ async def _ask_github(
     # A kubeconfig often has several contexts per cluster, so don't flag duplicates if all contexts were requested.
     out = {context: one for context, one in found.left_out.items() if not (wanted.every and one.why is Absence.TWIN)}
     missing = {context: one.reason for context, one in out.items()}
-    settings = parse(draft(drafted, wanted.token_file, missing=missing), SOURCE)
+    token_file = wanted.token_file or TOKEN_FILE
+    settings = parse(draft(drafted, token_file, missing=missing), SOURCE)
     snapshot = Snapshot(clock.now(), ObserverObservation(clock.now(), None), found.clusters, {})
     labels = assess(Memory(), snapshot, settings.fleet, {}, clock.now())[1].labels
     answers, notes, github = GitHubAnswers(), list[str](), dict[str, GitHubObservation]()
@@ -223,15 +224,15 @@ async def _ask_github(
             if await _has_canary(client, access):
                 answers = replace(answers, with_canary=answers.with_canary | {access.name})
         answers = answers.plus(access.name, seen.groups, users)
-    files = token_files({name: login for name, login in logins.items() if not isinstance(login, EnvironmentToken)})
-    text = draft(drafted, wanted.token_file, replace(answers, token_files=files), missing)
-    settings = parse(text, SOURCE)
+    # The operator's own login is good for this command, but is not written down for the daemon.
+    text = draft(drafted, wanted.token_file, answers, missing)
+    settings = parse(draft(drafted, token_file, answers, missing), SOURCE)
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
         access = settings.connections[name]  # with sentinel repositories, whose queued jobs are read now
         async with _client(access, logins.get(name), clock, seams) as client:
             github[name] = await _poll_github(client, access, settings, clock, labels)
-    tokens = {file: logins[name].host for name, file in files.items()}
-    return replace(found, github=github, text=text, settings=settings, notes=tuple(notes), tokens=tokens)
+    gh_login = any(not isinstance(login, EnvironmentToken) for login in logins.values())
+    return replace(found, github=github, text=text, settings=settings, notes=tuple(notes), gh_login=gh_login)
 
 
 async def _has_canary(client: GitHubClient, access: GitHubAccess) -> bool:
@@ -251,20 +252,15 @@ async def _logins(settings: Settings) -> dict[str, GhToken]:
     return {name: login for name, login in found if login is not None}
 
 
-def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
-    """Return the name of a token file, beside the configuration, for each connection that ``gh`` has a token for."""
-    hosts = {login.host for login in logins.values()}
-    return {name: "github-token" if len(hosts) == 1 else f"{login.host}-token" for name, login in logins.items()}
-
-
 def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
     """Return what the token of ``gh`` lacks. By default, its login can't read an organization's runners."""
     if isinstance(login, EnvironmentToken):
         return f"The token in your environment can't list the runners of {access.url.url}: {why}."
-    scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"
+    scope = {Scope.ENTERPRISE: "manage_runners:enterprise", Scope.REPOSITORY: "repo"}.get(access.url.scope, "admin:org")
     return (
-        f"Your gh login can't list the runners of {access.url.url}: {why}. To grant access: gh auth login"
-        f" --hostname {access.url.host} --scopes {scope}"
+        f"Your gh login can't list the runners of {access.url.url}: {why}. That is optional. To include them, pass"
+        f" --token-file with a token that may read them, or run gh auth login --hostname {access.url.host} --scopes"
+        f" {scope}"
     )
 
 

@@ -80,10 +80,10 @@ class Discovery:
         left_out: by context; every other context is in the configuration.
         github: by connection; empty if GitHub was not read.
         text: the drafted configuration; empty if there are no scale sets.
-        settings: the parsed ``text``; None if it is empty, as is ``assessment``.
+        settings: the parsed ``text``, with a stand-in if it names no token; None if it is empty, as is ``assessment``.
         compare: how to inspect the other clusters of the kubeconfig too: a command, or a sentence if it has none.
         notes: what GitHub refused, with the command that permits it.
-        tokens: files that the configuration names and GitHub's command line tool can fill, each with the host.
+        gh_login: whether the login of GitHub's command line tool was used.
         every: all contexts of a kubeconfig were inspected, so clusters without ARC are expected.
     """
 
@@ -97,7 +97,7 @@ class Discovery:
     assessment: Assessment | None = None
     compare: str = ""
     notes: tuple[str, ...] = ()
-    tokens: Mapping[str, str] = field(default_factory=dict)
+    gh_login: bool = False
     every: bool = False
 
 
@@ -462,7 +462,7 @@ def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) 
     for problem in wrong:
         yield from _problem(problem)
     yield from (Line(note) for note in found.notes)
-    if found.tokens and found.github:
+    if found.gh_login and found.github:
         yield Line("Using your gh login for GitHub. To use another token, pass --token-file FILE.", style=QUIET)
     if not found.github and found.settings and not found.notes:
         yield Line(

@@ -16,8 +16,15 @@ from monitor.onboard.config_text import ClusterEntry, ConnectionEntry, MemberEnt
 from monitor.onboard.label_pools import pool_labels
 from monitor.onboard.names import CANARY_REPOSITORY, distinct, region_of, valid_name, variable_name
 
-TOKEN_FILE = "/etc/arc-monitor/token"  # noqa: S105 - a path
-"""Default if the operator has not named a token file."""
+TOKEN_FILE = "github-token"  # noqa: S105 - a path
+"""The suggested token file. It also stands in for the login of ``gh`` in the drafts that commands use themselves."""
+
+_QUEUES = "'Actions: read' adds the queued jobs of the sentinel repositories, and the results of jobs."
+_GAINS = {
+    Scope.ORGANIZATION: ("'Self-hosted runners: read' adds GitHub's view of runners and runner groups.", _QUEUES),
+    Scope.REPOSITORY: ("'Administration: read' adds GitHub's view of the runners.", _QUEUES),
+    Scope.ENTERPRISE: ("A classic token with manage_runners:enterprise adds GitHub's view of runners and groups.",),
+}
 
 SENTINELS = 3
 """Number of repositories to watch, if that many use the pools; each costs a few requests in every poll."""
@@ -29,7 +36,7 @@ MOST_CANARIES = 5
 """A runner group that lists more repositories is in real use, so it is not treated as a standby."""
 
 _HEADER = (
-    "arc-monitor configuration, generated from your clusters. Pools start in observe mode (monitoring only).",
+    "arc-monitor configuration, generated from your clusters. As it is, the daemon only reads.",
     "",
     "'arc-monitor check' tests connections and permissions.",
     "'arc-monitor run' starts the daemon.",
@@ -66,13 +73,11 @@ class GitHubAnswers:
         groups: by connection, runner groups by name; connections that could not be read are missing.
         users: by connection, the repositories whose jobs use each pool, with their number of jobs an hour; connections
             whose workflow runs could not be read are missing.
-        token_files: by connection, a file that ``gh auth token`` can fill, if no other token was given.
         with_canary: the organizations' connections in which ``setup`` has created its canary repository.
     """
 
     groups: Mapping[str, Mapping[str, RunnerGroup]] = field(default_factory=dict)
     users: Mapping[str, Mapping[str, Mapping[str, float]]] = field(default_factory=dict)
-    token_files: Mapping[str, str] = field(default_factory=dict)
     with_canary: frozenset[str] = frozenset()
 
     def plus(
@@ -126,7 +131,7 @@ class _Pool:
 
 def draft(
     clusters: Sequence[FoundCluster],
-    token_file: str = "",
+    token_file: str = TOKEN_FILE,
     answers: GitHubAnswers | None = None,
     missing: Mapping[str, str] | None = None,
 ) -> str:
@@ -134,7 +139,7 @@ def draft(
 
     Args:
         clusters: with their scale sets; clusters without one are included.
-        token_file: as given by the operator; empty for none.
+        token_file: the file with a GitHub token; empty for a daemon that reads only the clusters.
         answers: data from GitHub; None if it was not read.
         missing: why the clusters of other contexts are not among ``clusters``, by context.
     """
@@ -260,23 +265,20 @@ def _connection_entry(
         questions.append(f"No recent jobs found for {listed(unused)}. Add a repository that runs jobs there.")
     owner = f"{url.owner}/" if url.scope is not Scope.ENTERPRISE else ""
     watched = tuple(sorted(repository.removeprefix(owner) for repository in chosen))
-    credentials = _token_lines(url, token_file, answers.token_files.get(name, ""))
-    return ConnectionEntry(name, address, credentials, watched, tuple(questions))
+    if url.repository and not watched:
+        watched = (url.repository,)
+    credentials = _token_lines(url, token_file)
+    return ConnectionEntry(name, address, credentials, watched, tuple(questions), signs_in=bool(token_file))
 
 
-def _token_lines(url: GitHubUrl, given: str, from_gh: str) -> tuple[str, ...]:
-    """Return the lines for the token file that ``gh`` can fill, or else for the given one."""
-    if from_gh:
-        return (
-            f"# ? Create this file: gh auth token --hostname {url.host} > {from_gh}",
-            "# For a long-running daemon, use a dedicated GitHub App instead.",
-            f"token_file: {flow(from_gh)}",
-        )
-    if given:
-        return (f"token_file: {flow(given)}",)
+def _token_lines(url: GitHubUrl, token_file: str) -> tuple[str, ...]:
+    """Return the line for the token file; without one, comments on what a read-only token would add."""
+    if token_file:
+        return (f"token_file: {flow(token_file)}",)
     return (
-        "# ? Set this to a file containing a token with read access to self-hosted runners and Actions.",
-        f"token_file: {flow(TOKEN_FILE)}",
+        "# No token is needed to monitor the clusters. To see more, add one:",
+        *(f"#   {gain}" for gain in _GAINS[url.scope]),
+        f"#token_file: {TOKEN_FILE}",
     )
 
 
@@ -312,7 +314,7 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
         questions.append(
             "These runner groups allow different repositories. Check whether their access lists should match."
         )
-    if not canaries and pool.connection in answers.with_canary:
+    if not canaries and pool.connection in answers.with_canary and len(pool.members) > 1:
         canaries = [CANARY_REPOSITORY]  # identical access lists don't reveal the canary
     members = [member for member, _ in served] or pool.members
     return PoolEntry(
@@ -320,7 +322,8 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
         pool.connection,
         scope,
         tuple(MemberEntry(member.cluster, member.group, member.scale_set) for member in members),
-        variable=variable if scope is Scope.REPOSITORY else "",  # repositories have no runner groups
+        # Repositories have no runner groups, so only a variable can choose between their clusters.
+        variable=variable if scope is Scope.REPOSITORY and len(members) > 1 else "",
         serve_all=no_standby and len(set(reaches)) == 1,
         canaries=tuple(canaries or ()),
         questions=tuple(questions),

@@ -153,7 +153,7 @@ async def test_check_reads_github_with_a_token_from_the_environment(site, monkey
         monkeypatch.setenv(name, value)
     found = await discover(Wanted(("north",)), site.clock, site.rig.seams())
     assert found.github
-    assert not found.tokens, "gh can't write a token file"
+    assert not found.gh_login
 
 
 @pytest.mark.parametrize(

@@ -151,7 +151,7 @@ def credentials(access: GitHubAccess, http: HttpClient, clock: Clock, time: Serv
         return AppCredentials(access, access.app, http, clock, time)
     if access.token_file:
         return TokenFile(access.token_file)
-    return TokenVariable(access.token_env)
+    return TokenVariable(access.token_env) if access.token_env else NoCredentials(access.name)
 
 
 RELOAD_EVERY = 1.0
@@ -192,6 +192,21 @@ class TokenVariable:
 
     async def renew(self, rights: Rights, refused: str) -> str:  # noqa: ARG002 - there is only this one
         """Return the same token."""
+        return await self.token(rights)
+
+
+@dataclass(frozen=True, slots=True)
+class NoCredentials:
+    """Stands in for the token of a connection that has none. Only an operator's request can ask for it."""
+
+    connection: str
+
+    async def token(self, rights: Rights) -> str:  # noqa: ARG002 - no token for anything
+        """Raise ``Unauthorised`` with the setting to add."""
+        raise Unauthorised(f"this needs a GitHub token; set github.{self.connection}.token_file")
+
+    async def renew(self, rights: Rights, refused: str) -> str:  # noqa: ARG002 - nothing was refused
+        """Raise as ``token`` does."""
         return await self.token(rights)
 
 
@@ -331,16 +346,16 @@ class AppCredentials:
         return self._held[Rights.READ].selection
 
     async def _mint(self, rights: Rights) -> _Installed:
-        refused: list[str] = []
+        refused: list[Unauthorised] = []
         for key_file in self._key_files:
             try:
                 minted = await self._mint_with(Path(key_file), rights)
             except Unauthorised as error:
-                refused.append(str(error))
+                refused.append(error)
             else:
                 self._key_files = (key_file, *(one for one in self._key_files if one != key_file))
                 return minted
-        raise Unauthorised("; ".join(refused))
+        raise Unauthorised("; ".join(map(str, refused)), status=refused[0].status)
 
     async def _mint_with(self, key_file: Path, rights: Rights) -> _Installed:
         what = f"token request for App {self._key.app}, installation {self._key.installation}"

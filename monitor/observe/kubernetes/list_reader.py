@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Generic, Protocol, TypeVar
 
 from monitor.model.errors import Unreachable
@@ -24,9 +24,6 @@ PAGE = 500
 
 _MOST_PAGES = 200
 """100,000 objects: more listeners than a cluster can have; stops at a server whose list never ends."""
-
-NOT_INSTALLED = "is not installed in this cluster"
-"""End of the reason if ARC's resources can't be read because the cluster has no ARC."""
 
 _ODD_NAMED = 3
 
@@ -231,5 +228,6 @@ def _odd(query: Query[T], odd: Sequence[str], total: int) -> Failure:
 
 def _not_read(query: Query[T], failure: Failure, status: int) -> Failure:
     if status == 404 and query.resource.group.endswith("github.com"):
-        return unknown(UnknownCause.UNREADABLE, f"the {query.resource.name} CRD {NOT_INSTALLED}")
+        reason = f"the {query.resource.name} CRD is not installed in this cluster"
+        return replace(unknown(UnknownCause.UNREADABLE, reason), not_installed=True)
     return failure

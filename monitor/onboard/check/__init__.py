@@ -19,7 +19,7 @@ from monitor.model.shortfall import Shortfall
 from monitor.model.status import TakeoverOutcome
 from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
-from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows
+from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows, without_token_rows
 from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows, unchecked_workflow_rows
 from monitor.onboard.check.recommendations import recommendation_rows, repeatable_rows
 from monitor.onboard.check.results import Area, Facts, Result, Row, worst
@@ -57,12 +57,14 @@ def _rows(facts: Facts) -> Iterator[Row]:
     for connection in facts.connections.values():
         yield from connection_rows(connection, facts)
         yield from unchecked_workflow_rows(connection, facts)
+    yield from without_token_rows(facts.settings)
     yield from scale_set_rows(facts, view)
     yield from _runner_rows(facts, patient)
     for pool in fleet.pools.values():
         yield from pool_rows(pool, facts)
         yield from pinned_rows(view.pools[pool.name], facts)
-        yield from time_rows(pool, fleet.timing, fleet.thresholds)
+        if pool.can_fail_over:
+            yield from time_rows(pool, fleet.timing, fleet.thresholds)
     shortfalls = shortfalls_now(facts, assessment)
     yield from standby_size_rows(facts, assessment, shortfalls)
     yield from _failover(Present(patient, memory, facts.snapshot, assessment, Situation({})), shortfalls)
@@ -99,6 +101,8 @@ def _failover(present: Present, shortfalls: Mapping[str, Shortfall]) -> Iterator
     together = {name: str(group) for group in groups(fleet, assessment.unmanaged) for name in group.pools}
     now = with_shortfalls(takeovers(replace(present, situation=Situation(states))), shortfalls) if states else {}
     for name, pool in fleet.pools.items():
+        if not pool.can_fail_over:
+            continue
         area = Area(f"pool {name}")
         if (takeover := now.get(name)) is not None:
             row = area.warned if takeover.outcome in {TakeoverOutcome.NONE, TakeoverOutcome.UNKNOWN} else area.passed

@@ -3,6 +3,7 @@
 import json
 from collections import defaultdict
 from collections.abc import Iterator
+from http import HTTPStatus
 
 from monitor.assess.checks import controller
 from monitor.assess.view import ClusterView
@@ -12,7 +13,7 @@ from monitor.model.runner_versions import version_key
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, StoreSettings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import DAY, count, date, duration, listed, quoted
-from monitor.model.urls import gh
+from monitor.model.urls import Scope, gh
 from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
 from monitor.onboard.check.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
@@ -166,10 +167,26 @@ def _listeners(area: Area, facts: ClusterFacts) -> Row:
 
 
 EXPIRES_SOON = 14.0 * DAY
-_RIGHTS = (
+_TO_READ = {
+    Scope.ORGANIZATION: "A GitHub App or fine-grained token needs the organization permission 'Self-hosted runners: "
+    "read'. A classic token needs the admin:org scope.",
+    Scope.REPOSITORY: "A GitHub App or fine-grained token needs the repository permission 'Administration: read'. A "
+    "classic token needs the repo scope.",
+    Scope.ENTERPRISE: "It must be a classic token with the manage_runners:enterprise scope.",
+}
+_TO_WRITE = (
     "A GitHub App needs the 'Self-hosted runners' organization permission (read to monitor, write to fail over). "
     "A classic token needs the admin:org scope."
 )
+
+
+def without_token_rows(settings: Settings) -> Iterator[Row]:
+    """Return what a token would add, for each connection without credentials. Having none is no problem."""
+    for name, access in settings.connections.items():
+        if not access.has_credentials:
+            text = "No token is set, so only the clusters are monitored. Jobs that never reach a cluster aren't seen."
+            hint = f"To see them, set github.{name}.token_file. {_TO_READ[access.url.scope]}"
+            yield Area(f"github {name}").recommended("sign-in", text, hint)
 
 
 def connection_rows(facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
@@ -181,7 +198,10 @@ def connection_rows(facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
     yield from _write(area, facts, all_facts)
     yield from _partial_lists(area, facts)
     answered = seen is not None and seen.signal.answer is Answer.OK
-    yield _limit(area, facts) if answered else area.unknown("hourly limit", "no response from GitHub")
+    failover = all_facts.settings.fleet.can_fail_over
+    yield (
+        _limit(area, facts, failover=failover) if answered else area.unknown("hourly limit", "no response from GitHub")
+    )
     yield from _version(area, facts.access, seen)
     yield _clock(area, seen)
     yield from _sentinels(area, facts)
@@ -198,7 +218,7 @@ def _sign_in(area: Area, access: GitHubAccess, seen: GitHubObservation | None) -
     if signal.answer is Answer.OK:
         return area.passed("sign-in", f"{access.url.owner} at {access.url.host}: {signal.detail}")
     if signal.cause is UnknownCause.UNAUTHORISED:
-        unknown = ": 404 " in signal.detail
+        unknown = signal.status == HTTPStatus.NOT_FOUND
         return area.failed("sign-in", signal.detail, _address(access) if unknown else _credential(access))
     if signal.answer in {Answer.UNREACHABLE, Answer.BAD} or signal.cause is UnknownCause.LOCAL:
         return area.failed("sign-in", signal.detail or f"GitHub's API: {signal.answer}", hint)
@@ -210,7 +230,7 @@ def _address(access: GitHubAccess) -> str:
     name = access.url.path.split("/", 2)[2]
     return (
         f"Check github.{access.name}.url. The {access.url.scope} {name} does not exist, or this token can't access it."
-        f" {_RIGHTS}"
+        f" {_TO_READ[access.url.scope]}"
     )
 
 
@@ -221,7 +241,7 @@ def _credential(access: GitHubAccess) -> str:
         if access.app
         else access.token_file or f"the environment variable {access.token_env}"
     )
-    return f"Check that {source} exists and contains valid credentials. {_RIGHTS}"
+    return f"Check that {source} exists and contains valid credentials. {_TO_READ[access.url.scope]}"
 
 
 def _token(area: Area, facts: ConnectionFacts, now: float) -> Row:
@@ -245,7 +265,10 @@ def _token(area: Area, facts: ConnectionFacts, now: float) -> Row:
 
 def _write(area: Area, facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
     """Check whether a switch has write access, without writing anything."""
-    pools = [pool for pool in all_facts.settings.fleet.pools.values() if pool.connection == facts.name]
+    own = (pool for pool in all_facts.settings.fleet.pools.values() if pool.connection == facts.name)
+    pools = [pool for pool in own if pool.can_fail_over]
+    if not pools:
+        return
     needing = [pool.name for pool in pools if pool.policy.mode is not Mode.OBSERVE]
     tried = facts.may_write
     why = f"needed for {', '.join(needing)}" if needing else "not needed in observe mode"
@@ -254,9 +277,9 @@ def _write(area: Area, facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row
     elif not needing:
         yield area.passed("may write", "not needed in observe mode, except for manual commands")
     elif tried.passed is False:
-        yield area.failed("may write", f"{tried.text} ({why})", _RIGHTS)
+        yield area.failed("may write", f"{tried.text} ({why})", _TO_WRITE)
     else:
-        yield area.unknown("may write", f"{tried.text} ({why})", _RIGHTS)
+        yield area.unknown("may write", f"{tried.text} ({why})", _TO_WRITE)
 
 
 def _partial_lists(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
@@ -277,7 +300,7 @@ def _partial_lists(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
     yield area.warned("access lists", text, hint)
 
 
-def _limit(area: Area, facts: ConnectionFacts) -> Row:
+def _limit(area: Area, facts: ConnectionFacts, *, failover: bool) -> Row:
     budget = facts.observation.budget if facts.observation else None
     counted = facts.hourly[0] if facts.hourly else None
     needs = (
@@ -290,7 +313,8 @@ def _limit(area: Area, facts: ConnectionFacts) -> Row:
     if budget is None:
         return area.passed("hourly limit", f"no limit reported; {needs}" if needs else "no limit reported")
     kept = max(budget.reserve, reserve(budget.limit, 0))
-    text = f"{budget.remaining} of {budget.limit} requests left, {kept} reserved for failover; {needs}".rstrip("; ")
+    reserved = f"{kept} reserved for failover" if failover else f"{kept} kept in reserve"
+    text = f"{budget.remaining} of {budget.limit} requests left, {reserved}; {needs}".rstrip("; ")
     hint = "use a dedicated GitHub App, list fewer sentinel_repositories, or poll less often"
     if budget.remaining < kept:
         return area.failed("hourly limit", text, hint)
@@ -396,7 +420,7 @@ def surroundings_rows(facts: Facts) -> Iterator[Row]:
     """Return all checks of the daemon's environment."""
     around, settings = facts.around, facts.settings
     if settings.status_page.url:
-        yield _page(around.status_page, settings.status_page.url)
+        yield _page(around.status_page, settings.status_page.url, failover=settings.fleet.can_fail_over)
     else:
         yield _AREA.passed("status page", "off")
     for url, tried in around.alertmanagers.items():
@@ -441,7 +465,7 @@ def _for_store(store: StoreSettings) -> str:
     )
 
 
-def _page(seen: StatusObservation | None, url: str) -> Row:
+def _page(seen: StatusObservation | None, url: str, *, failover: bool) -> Row:
     hint = f"allow outbound access, or set status_page to off; test with curl -sS {url}/api/v2/summary.json"
     if seen is None or seen.signal.answer is Answer.UNKNOWN:
         text = seen.signal.detail if seen else "timed out"
@@ -453,7 +477,7 @@ def _page(seen: StatusObservation | None, url: str) -> Row:
         return _AREA.warned(
             "status page",
             f"GitHub reports: {', '.join(degraded)}",
-            "automatic failover is on hold until GitHub recovers",
+            "automatic failover is on hold until GitHub recovers" if failover else "",
         )
     if not seen.components:
         return _AREA.warned(
@@ -483,4 +507,7 @@ def _management(facts: Facts) -> Row:
         f"the daemon {does} in {', '.join(sorted(inside | keeping))}, so it would go down with a monitored "
         f"region ({regions})"
     )
+    if not settings.fleet.can_fail_over:
+        # With one cluster there is often nowhere else to run it.
+        return _AREA.recommended(check, text, "to be alerted then, run it elsewhere, or monitor it from outside")
     return _AREA.warned(check, text, "run it in a separate cluster outside the monitored regions")

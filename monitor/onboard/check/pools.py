@@ -77,7 +77,7 @@ def _versions(facts: Facts) -> Iterator[Row]:
         yield _FLEET.warned(
             "ARC versions",
             f"versions differ: {text}",
-            "use the same version everywhere so that the standby behaves the same",
+            "use the same version everywhere so that the clusters behave the same",
         )
     elif versions:
         yield _FLEET.passed("ARC versions", next(iter(versions)))
@@ -99,7 +99,8 @@ def _member(member: MemberView, view: View, facts: Facts, listed: Mapping[str, s
     else:
         text = f"{found.text} (runner group {group_of(own)})" if found.passed else found.text
         yield area.of("scale set", Tried(found.passed, text), "check the controller log")
-    yield from _scope(area, own)
+    if not member.member.gate.repository:
+        yield from _scope(area, own)
     if (own.namespace, own.name, own.version) in odd_releases(member.cluster):
         served = ", ".join(sorted({one.version for one in member.cluster.controllers or ()}))
         text = f"{own.name} uses chart {own.version}, but the controller is on {served}"
@@ -111,6 +112,7 @@ def _member(member: MemberView, view: View, facts: Facts, listed: Mapping[str, s
 
 
 def _scope(area: Area, one: ScaleSet) -> Iterator[Row]:
+    """Check that a scale set which is configured with a runner group can have one."""
     try:
         url = GitHubUrl.parse(one.config_url)
     except ValueError:
@@ -126,12 +128,14 @@ def _limits(area: Area, member: MemberView, one: ScaleSet) -> Iterator[Row]:
     if one.max_runners is None:
         text = f"{one.name} has no maxRunners, so it may accept more jobs than the cluster can run"
         yield area.warned("maxRunners", text, "set maxRunners in its Helm values to match the cluster's capacity")
+    elif not found.passed and not member.pool.can_fail_over:
+        yield area.failed("maxRunners", f"{found.text}, so its jobs can't start", "raise maxRunners in its Helm values")
     elif not found.passed and member.member.eligible:
         hint = "raise maxRunners, or set eligible: false for this member"
         yield area.failed("maxRunners", f"{found.text}; failing over to it would leave jobs stuck", hint)
     else:
         yield area.passed("maxRunners", f"{one.max_runners}, minRunners {one.min_runners}")
-    if one.min_runners and member.gate is GateState.SHUT:
+    if one.min_runners and member.gate is GateState.SHUT and member.pool.can_fail_over:
         text = f"{one.name} keeps {count(one.min_runners, 'idle runner')} while on standby"
         yield area.warned("minRunners", text, "set minRunners to 0, unless a faster failover is worth the cost")
 
@@ -250,13 +254,16 @@ _REFUSED = UnknownCause.UNAUTHORISED
 
 def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
     """Return all checks of a pool's runner groups."""
+    if pool.connection not in facts.settings.fleet.connections:
+        return
     area = Area(f"pool {pool.name}")
     connection = facts.connections.get(pool.connection)
     seen = connection.observation if connection else None
     yield from canary_rows(area, pool, connection)
     if connection is not None and connection.access.url.scope is Scope.REPOSITORY:
-        yield area.passed("runner groups", "not available for repositories; using a variable as the gate")
-        yield from _variables(area, pool, seen, connection.access.url)
+        if pool.can_fail_over:
+            yield area.passed("runner groups", "not available for repositories; using a variable as the gate")
+            yield from _variables(area, pool, seen, connection.access.url)
         return
     if connection is None or seen is None or seen.groups is None:
         yield area.unknown("runner groups", f"can't list the runner groups of {pool.organization}")
@@ -264,9 +271,12 @@ def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
     found: dict[str, RunnerGroup] = {}
     for member in pool.members:
         group = find_group(seen.groups, member.gate.group)
-        yield _exists(area, member, group, connection.access.url)
+        yield _exists(area, member, group, connection.access.url, failover=pool.can_fail_over)
         if group is not None:
             found[member.name] = group
+    if not pool.can_fail_over:
+        yield from _public(area, connection, found)
+        return
     yield from _policy(area, list(found.values()))
     yield from _lists(area, pool, found)
     yield from _canaries(area, pool, found)
@@ -275,12 +285,12 @@ def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
     yield from _variables(area, pool, seen, connection.access.url)
 
 
-def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUrl) -> Row:
+def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUrl, *, failover: bool) -> Row:
     gate, check = member.gate, f"group {member.gate.group}"
     if group is None:
         command = f"{gh(url.host)} api {url.path}/actions/runner-groups --jq '.runner_groups[].name'"
         return area.failed(check, f"{member.name}: runner group not found", f"list the groups with {command}")
-    if gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS:
+    if not failover or gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS:
         return area.passed(check, f"{member.name}: ID {group.id}, visibility {group.visibility}")
     if group.inherited:
         text = f"{member.name}: the group is inherited from the enterprise, so this connection can't change it"

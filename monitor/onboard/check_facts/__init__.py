@@ -38,7 +38,10 @@ async def gather(settings: Settings, clock: Clock, seams: Seams) -> Facts:
     clusters, connections, around = await asyncio.gather(
         read,
         asyncio.gather(
-            *(connection_facts(settings, name, clock, seams, runner_versions, labels) for name in settings.connections)
+            *(
+                connection_facts(settings, name, clock, seams, runner_versions, labels)
+                for name in settings.fleet.connections
+            )
         ),
         surroundings(settings, clock, seams),
     )

@@ -150,11 +150,12 @@ async def connection_facts(
     pools = tuple(settings.fleet.pools.values())
     probe = RestProbe(access, client, pools, clock, timing)
     limit = TIMEOUTS * timing.request_timeout
+    has_gates = any(pool.can_fail_over for pool in pools if pool.connection == name)
     try:
         seen, token, may_write = await asyncio.gather(
             in_time(probe.complete(), 3 * limit),
             in_time(_token(client, access), limit),
-            tried(_write_proof(client, access), limit),
+            tried(_write_proof(client, access), limit) if has_gates else _not_needed(),
         )
         costs = hourly(access, pools, timing)
         counted = sum(cost.counted for cost in costs) + (_REGISTRATIONS if access.actions_service else 0)
@@ -263,6 +264,10 @@ def _expiry(answer: HttpResponse) -> float | None:
         return None
 
 
+async def _not_needed() -> Tried:
+    return Tried(None, "not needed")
+
+
 async def _write_proof(client: GitHubClient, access: GitHubAccess) -> str:
     """Return evidence that gates can be changed: a token that needs write permission, which changes nothing itself."""
     if access.variables and (shown := await _variables_proof(client, access)):
@@ -332,7 +337,8 @@ async def _with_lists(
     }
     if await sees_whole(client, frozenset[int]().union(*(whole.private for whole in lists))):
         return replace(facts, public=public)
-    gates = {member.gate.group for pool in pools for member in pool.members if member.gate.carries_access}
+    movable = (member for pool in pools if pool.can_fail_over for member in pool.members)
+    gates = {member.gate.group for member in movable if member.gate.carries_access}
     partial = {group.name: len(group.repositories or ()) for group in groups if group.name in gates}
     return replace(facts, public=public, partial_lists=partial)
 

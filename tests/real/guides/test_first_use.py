@@ -77,7 +77,8 @@ def test_readme(guide, fleet, monkeypatch):
 
 
 def test_getting_started(guide, fleet, monkeypatch):
-    *_, written = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK).values()
+    (guide.folder / "github-token").write_text(fleet.world.github.token)
+    *_, written, _ = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK).values()
     [init] = select("docs/getting-started.md", starts="arc-monitor config init")
     assert init.output in written
     with daemon(guide, monkeypatch):

@@ -60,13 +60,14 @@ class Installation:
 
     Attributes:
         text: what the newest command printed, on one line.
+        token: the file that commands get as ``--token-file``; empty for none.
     """
 
     def __init__(self, folder, monkeypatch):
         self.rig = _EmptyRig(folder, regions={"none": ()}, pools=(), interval=0)
         self.world, self.clock, self.github = self.rig.world, self.rig.clock, self.rig.world.github
         self.text = ""
-        self._token = str(folder / "token")
+        self.token = str(folder / "token")
         self._monkeypatch = monkeypatch
 
     def group(self, name, *repositories, account=None, **changes):
@@ -113,7 +114,7 @@ class Installation:
 
     async def explain(self, job):
         """Run ``explain ADDRESS --all-contexts``."""
-        sources = Sources(None, tuple(self.world.clusters), "", self._token)
+        sources = Sources(None, tuple(self.world.clusters), "", self.token)
         reading, place = await find(
             JobAddress.parse(address_of(self.github, job)), sources, self.clock, self.rig.seams()
         )
@@ -127,9 +128,13 @@ class Installation:
         self.text = " ".join(page(discovery.lines(found, problems, ()), None).plain.split())
         return problems
 
+    async def init(self):
+        """Return the file that ``config init`` writes."""
+        return (await self._discover()).text
+
     async def daemon(self, settle, more=""):
         """Start the daemon on the file of ``config init``, and return its findings after ``settle`` seconds."""
-        text = f"{(await self._discover()).text}status_page: {{url: '{STATUS_PAGE}'}}\n{more}\n"
+        text = f"{await self.init()}status_page: {{url: '{STATUS_PAGE}'}}\n{more}\n"
         self.rig.settings = parse(text, str(self.rig.folder / "config.yaml"))
         self.rig.crash()
         return await self.watch(settle)
@@ -147,5 +152,5 @@ class Installation:
         return alerts
 
     async def _discover(self):
-        wanted = Wanted(tuple(self.world.clusters), every=True, token_file=self._token)
+        wanted = Wanted(tuple(self.world.clusters), every=True, token_file=self.token)
         return await discover(wanted, self.clock, self.rig.seams())

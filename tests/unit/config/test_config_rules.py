@@ -47,8 +47,12 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         ),
         (changed("https://github.com/acme", "https://u:p@github.com/acme"), "must not contain a username or password"),
         (
-            changed(", token_file: token", ""),
-            "2:3: github.acme: no credentials; set token_file, token_env or app",
+            changed("token_file: token", "sentinel_repositories: [web]"),
+            "2:3: github.acme: no credentials, which sentinel_repositories needs; set token_file, token_env or app",
+        ),
+        (
+            changed(", token_file: token", "") + "defaults: {mode: propose}\n",
+            "no credentials, which propose mode needs",
         ),
         (
             changed("token_file: token", "token_file: token, token_env: T"),

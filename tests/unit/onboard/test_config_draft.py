@@ -5,7 +5,7 @@ import re
 import pytest
 
 from monitor.config import parse
-from monitor.model.fleet import GateStrategy, Mode, Overflow, RescueMode, Serve
+from monitor.model.fleet import Mode, Overflow, RescueMode, Serve
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
 from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, sentinels
@@ -181,10 +181,20 @@ def test_contexts_without_a_cluster_are_accounted_for():
     assert set(parse(text, "config.yaml").clusters) == {"eu"}
 
 
-def test_a_repository_has_no_runner_groups():
+def test_a_repository_with_one_cluster_needs_neither_runner_group_nor_variable():
     text = draft((cluster("eu", scale_set("web-ci", "", f"{ACME}/web")),))
-    (pool,) = parse(text, "config.yaml").fleet.pools.values()
-    assert pool.members[0].gate.strategy is GateStrategy.RUNS_ON_VARIABLE
+    assert "      - {cluster: eu}\n" in text
+    assert not parse(text, "config.yaml").connections["acme-web"].variables
+
+
+@pytest.mark.parametrize("clusters", [("eu",), ("eu", "us")])
+def test_draft_without_a_token_is_valid_as_it_is_and_with_every_suggestion(clusters):
+    text = draft([cluster(name, scale_set(group=f"arc-{name}")) for name in clusters], "")
+    assert parse(text, "config.yaml").fleet.connections == ()
+    assert text.index("No token is needed") < text.index("runners: read") < text.index("Slack") < text.index("write")
+    settings = parse(re.sub(r"(?m)^( *)#(?=[a-z])", r"\1", text), "config.yaml")
+    assert settings.fleet.connections == ("acme",)
+    assert settings.notify.slack
 
 
 @pytest.mark.parametrize("url", ["http://ghes.example:8080/acme", "https://ann:secret@ghes.example:8080/acme"])
@@ -214,4 +224,4 @@ def test_pool_is_not_named_like_a_region():
 
 def test_missing_information_is_marked():
     questions = re.findall(r"# \? (.*)", draft((cluster("eu", scale_set()),)))
-    assert [one.split()[0] for one in questions] == ["Set", "List"]
+    assert [one.split()[0] for one in questions] == ["List"]

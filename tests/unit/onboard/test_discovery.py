@@ -215,7 +215,7 @@ async def test_the_login_of_gh_reads_github_and_stays_secret(tmp_path, monkeypat
     monkeypatch.setenv("PATH", str(tmp_path))
     found = await here.look()
     assert bool(found.github) == valid
-    assert "token_file: github-token\n" in found.text
-    assert found.tokens == {"github-token": "github.example"}
+    assert "    #token_file: github-token\n" in found.text
+    assert ("Using your gh login" in here.text) == valid
     assert note in here.text
     assert token not in "".join((found.text, here.text, repr(found), *here.progress))

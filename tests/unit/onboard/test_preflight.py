@@ -316,7 +316,7 @@ def test_a_failed_login_names_the_path_of_the_token() -> None:
 def test_an_unknown_organisation_leads_to_its_address() -> None:
     facts = FactsBuilder().facts()
     seen = failing_github(NOW, Answer.UNKNOWN, UnknownCause.UNAUTHORISED)
-    seen = replace(seen, signal=replace(seen.signal, detail="GET /orgs/acme/actions/runner-groups: 404 Not Found"))
+    seen = replace(seen, signal=replace(seen.signal, status=404))
     lost = replace(facts.connections[CONNECTION], observation=seen)
     rows = preflight(replace(facts, connections={CONNECTION: lost}))
     [hint] = [row.hint for row in rows if (row.area, row.check) == (GITHUB_AREA, "sign-in")]
