@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from monitor.metrics.exposition import Metric, Samples, counter, gauge
 from monitor.model.fleet import Member
 from monitor.model.flow import Flow
-from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, NO_ROOM, POD_FAILED, SCALING_UP
+from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, NO_ROOM, POD_FAILED, PULLING, SCALING_UP
 from monitor.model.status import Status
 from monitor.model.verdict import GateState, Readiness
 from monitor.status.pools import Capacity, runner_set, wanted_gate
@@ -152,6 +152,7 @@ REASONS = frozenset(
         POD_FAILED,
         NO_ROOM,
         SCALING_UP,
+        PULLING,
         "ContainerCreating",
         "PodInitializing",
         "ErrImagePull",

@@ -26,9 +26,16 @@ def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
     """Return whether jobs wait or fail, and an operator can help, which excludes a GitHub outage."""
     ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
     stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
-    # A pool at its own limit is worth a ticket.
-    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in ours if harm.jobs.service != Service.FULL)
+    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in ours if not _catches_up(status, harm))
     return max(stranded, late) >= SEVERAL or any(_blocked_or_broken(status, harm) for harm in ours)
+
+
+def _catches_up(status: Status, harm: Harm) -> bool:
+    """Return whether a pool's jobs only wait for a busy runner or for a cold start, which is worth a ticket."""
+    if harm.jobs.service == Service.FULL:
+        return True
+    flows = [status.assessment.flows[member.name] for member in harm.members]
+    return bool(flows) and all(flow.backlog is not None and flow.backlog.progressing for flow in flows)
 
 
 def _blocked_or_broken(status: Status, harm: Harm) -> bool:

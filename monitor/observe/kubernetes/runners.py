@@ -535,15 +535,16 @@ async def explain_pods(
     """
     if NO_ROOM in pods.starting.values():
         awaiting = await pod_events.on_their_way(namespace, pods.starting, events.SCALE_UP)
-    pods.on_their_way(awaiting, SCALING_UP)
-    if (no_room := pods.counts.get(("Pending", NO_ROOM))) and now - no_room.since >= SHORT:
-        no_room.autoscaler = await events.autoscaler_refusal(reader, namespace, no_room.oldest)
     if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
         pulling = await pod_events.on_their_way(namespace, creating, events.IMAGE_PULL)
         pods.on_their_way(pulling, PULLING)
         # A pod's status does not show why its network or volumes are not ready.
         if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
             stuck.message = await events.newest_warning(reader, namespace, creating - pulling)
+    # This comes second, because a pod that pulls its image on the new node has more time.
+    pods.on_their_way(awaiting, SCALING_UP)
+    if (no_room := pods.counts.get(("Pending", NO_ROOM))) and now - no_room.since >= SHORT:
+        no_room.autoscaler = await events.autoscaler_refusal(reader, namespace, no_room.oldest)
     return awaiting
 
 

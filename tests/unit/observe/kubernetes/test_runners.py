@@ -11,7 +11,7 @@ from support.kubernetes.objects import listing
 from support.kubernetes.scripted import ARC, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
-from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, ClusterObservation, RunnerTrouble
+from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, PULLING, SCALING_UP, ClusterObservation, RunnerTrouble
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
 from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
@@ -245,7 +245,7 @@ async def test_pods_for_which_nodes_are_added_are_counted_apart_until_they_run()
     # The node is there and pulls the image.
     images = listing("PodList", pod("a", waiting="ImagePullBackOff"), pod("b", waiting="ContainerCreating"))
     world.cluster.replies[RUNNER_PODS] = images
-    assert reported(await world.after(60)) == {("Pending", "ImagePullBackOff"): 1, ("Pending", SCALING_UP): 1}
+    assert reported(await world.after(60)) == {("Pending", "ImagePullBackOff"): 1, ("Pending", PULLING): 1}
 
 
 async def test_events_are_read_only_where_no_node_has_room() -> None:
