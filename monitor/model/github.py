@@ -387,6 +387,8 @@ class GitHubObservation:
             and how many had only failed ones. Runs are only counted while a member is in doubt.
         kinds: the queued jobs that are restricted or untried.
         member_queues: by member name, the jobs that it can take; only for the pools of restricted jobs.
+        without_access: by scale set, queued jobs of the sentinel repositories that none of the pools' runner groups
+            allows. They are not in ``queue``.
     """
 
     connection: str
@@ -413,6 +415,7 @@ class GitHubObservation:
     outcomes: Mapping[str, JobCounts] = field(default_factory=dict)
     kinds: tuple[JobKind, ...] = ()
     member_queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
+    without_access: Mapping[str, QueuedJobs] = field(default_factory=dict)
 
 
 def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:

@@ -49,7 +49,7 @@ from monitor.observe.github.part import Part
 from monitor.observe.github.queued_jobs import JobStarts, QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
 from monitor.observe.github.responses import gap_of, signal_of
 from monitor.observe.github.schemas import MetaShape
-from monitor.observe.github.webhook_jobs import MAX_WAITING, WorkflowJobs
+from monitor.observe.github.webhook_jobs import MAX_WAITING, Served, WorkflowJobs
 
 PART = "scale_sets"
 
@@ -299,6 +299,8 @@ class RestProbe:
         self._names: dict[int, str] = {}
         self._unroutable: dict[str, QueuedJobs] = {}
         self._waiting: Sequence[WaitingJob] = ()
+        self._served: Served | None = None
+        self._served_by: list[RunnerGroup] = []
         self._version = ""
         self._version_at: float | None = None
 
@@ -320,9 +322,9 @@ class RestProbe:
             return self._failed(error, at)
         self._names = {group.id: group.name for group in (groups or {}).values()}
         used = self._groups.used(groups)
-        runners, queue, lists, _, (service, scale_sets), variables = await asyncio.gather(
+        runners, polled, lists, _, (service, scale_sets), variables = await asyncio.gather(
             self._groups.runners(used, self._by_group(used, needs), part),
-            self._queue(part, outcomes=any((needs or {}).values())),
+            self._read_jobs(part, outcomes=any((needs or {}).values())),
             self._groups.access_lists(used, part),
             part.read("version", self._look_up_version),
             self._scale_sets.poll(at, part.deadline, gaps),
@@ -331,6 +333,9 @@ class RestProbe:
         await part.read("runner_version_ends", lambda: self._version_ends.read(runner_versions or {}))
         if groups is not None:
             groups |= _with_lists(used, lists)
+            self._learn_access([groups[group.name] for group in used])
+        shut_out = [job for job in polled.jobs if self._lacks_access(job)] if polled else []
+        queue = self._queue(polled, part)
         if self._jobs is not None:
             whole = runners is not None and len(runners) >= len(used)
             busy = frozenset[int]().union(*(one.busy_ids for one in (runners or {}).values())) if whole else None
@@ -359,6 +364,7 @@ class RestProbe:
             unroutable=self._unroutable,
             kinds=kinds.kinds,
             member_queues=kinds.member_queues,
+            without_access=queue_of(shut_out, self._routing, whole=False),
             runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
         )
@@ -433,19 +439,37 @@ class RestProbe:
     def _feed(self) -> JobFeed | None:
         return self._jobs.value(self._names) if self._jobs is not None else None
 
-    async def _queue(self, part: Part, *, outcomes: bool) -> dict[str, QueuedJobs] | None:
-        """Return queued jobs by scale set, from the sentinel repositories and from webhooks."""
+    def _learn_access(self, groups: list[RunnerGroup]) -> None:
+        """Add the repositories that these groups allow. The lists may be long, and rarely change."""
+        if groups != self._served_by:
+            self._served, self._served_by = Served.of(groups, self._served), groups
+
+    def _lacks_access(self, job: WaitingJob) -> bool:
+        """Return whether no runner group allows a job's repository, or has allowed it since this process started."""
+        served = self._served
+        # If only canaries are allowed, all groups are closed. That is an outage, and the job is one of its victims.
+        if served is None or served.names <= self._canaries or not job.repository:
+            return False
+        return not served.lets_in(job.repository)
+
+    async def _read_jobs(self, part: Part, *, outcomes: bool) -> Waiting | None:
+        """Return the queued jobs of the sentinel repositories, and verify those that webhooks have reported."""
         polled = None
         if self._sentinels:
             polled = await part.read("queue", lambda: self._queues.read(self._routing, outcomes=outcomes))
-        self._waiting = polled.jobs if polled else ()
+        if (jobs := self._jobs) is not None:
+            await part.read("feed", lambda: jobs.confirm(self._client), "can't verify queued jobs")
+        return polled
+
+    def _queue(self, polled: Waiting | None, part: Part) -> dict[str, QueuedJobs] | None:
+        """Return queued jobs by scale set, from the sentinel repositories and from webhooks."""
+        listed = self._waiting = [job for job in polled.jobs if not self._lacks_access(job)] if polled else []
         self._unroutable = unroutable_of(self._waiting, self._routing)
         jobs = self._jobs
         if jobs is None:
-            return None if polled is None else self._by_scale_set(polled.jobs, _unread(polled), part, self._unwatched())
-        await part.read("feed", lambda: jobs.confirm(self._client), "can't verify queued jobs")
+            return None if polled is None else self._by_scale_set(listed, _unread(polled), part, self._unwatched())
         feed = jobs.value(self._names)
-        waiting = [*jobs.waiting(), *(job for job in (polled.jobs if polled else ()) if not jobs.taken_up(job.id))]
+        waiting = [*jobs.waiting(), *(job for job in listed if not jobs.taken_up(job.id))]
         self._waiting = waiting
         if feed.whole:
             return self._by_scale_set(waiting, "", part)

@@ -159,6 +159,12 @@ class WaitingJob:
     group: str = field(default="", compare=False)
     reused: bool = field(default=False, compare=False)
 
+    @property
+    def repository(self) -> str:
+        """The full name in its address, which is the current one even after a rename; empty if it has no address."""
+        before, found, _ = self.url.rpartition("/actions/runs/")
+        return "/".join(before.split("/")[-2:]) if found else ""
+
 
 class JobStarts:
     """Remembers where jobs have started: the labels of each runner group, and the group of each job without any."""
