@@ -103,6 +103,7 @@ def _fold_group(was: GroupMemory, counts: RunnerCounts, at: float, max_gap: floa
     first = watched.since == at
     begun = 0 if first else len(counts.busy_ids - was.busy_ids)
     online = counts.online > 0
+    newest_id = max((was.newest_id, *counts.online_ids, *counts.offline_ids))
     return GroupMemory(
         busy_ids=counts.busy_ids,
         watched=watched,
@@ -118,6 +119,8 @@ def _fold_group(was: GroupMemory, counts: RunnerCounts, at: float, max_gap: floa
         jobs=was.jobs,
         owners=_owners(was.owners, counts, at),
         idle=ranged(None if first else was.idle, counts.online - counts.working, at, IDLE_FOR),
+        newest_id=newest_id,
+        registered_at=at if newest_id > was.newest_id and not first else was.registered_at,
     )
 
 

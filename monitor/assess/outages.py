@@ -53,10 +53,33 @@ def recent_job_starts(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     """Return evidence that jobs still start in the runner groups of a cluster that does not respond."""
     found = []
     for member in view.by_cluster.get(cluster.name, ()):
-        if not member.spread and serves(member, member.starts_within) and member.group_memory.started_at is not None:
+        if not member.spread and serves(member, _start_counts_for(view, member)):
             group = member.member.gate.group
             found.append(member.github_fact(f"a job started in runner group {group}", member.group_memory.started_at))
     return tuple(dict.fromkeys(found))
+
+
+def _start_counts_for(view: View, member: MemberView) -> float:
+    """Return for how many seconds the member's last job start shows that its cluster works.
+
+    Slow runners may start 20 minutes apart. But a start from before the API failed says little about the time since.
+    """
+    api_down, started_at = member.cluster.memory.api_down, member.group_memory.started_at or 0.0
+    if api_down is not None and started_at <= api_down.since:
+        return min(member.starts_within, view.thresholds.serving_window)
+    return member.starts_within
+
+
+def works_unseen(view: View, member: MemberView) -> bool:
+    """Return whether a cluster has created a runner and started a job well after its API stopped responding.
+
+    ARC needs the API for a new runner, so only the daemon's own path is broken, such as its VPN. A job alone proves
+    less, because a warm runner can take it.
+    """
+    api_down, group = member.cluster.memory.api_down, member.group_memory
+    if api_down is None or member.spread:
+        return False
+    return min(group.registered_at, group.started_at or 0.0) - api_down.since >= view.thresholds.pending_after
 
 
 def outlived_api(member: MemberView) -> Evidence | None:

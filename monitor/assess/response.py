@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from monitor.assess.evidence import describe
+from monitor.assess.outages import works_unseen
 from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import Overflow, Thresholds
@@ -31,6 +32,7 @@ class Outlook:
         failing: a rule has found that its jobs fail, while they succeed elsewhere.
         rescues: the daemon re-runs its jobs once it is closed.
         unreachable: its cluster's API does not respond.
+        works_unseen: GitHub shows that the cluster has created runners and started jobs since then.
     """
 
     flow: JobFlow
@@ -43,6 +45,7 @@ class Outlook:
     failing: bool = False
     rescues: bool = False
     unreachable: bool = False
+    works_unseen: bool = False
 
 
 class Failover(StrEnum):
@@ -81,7 +84,8 @@ def _stopped(outlook: Outlook) -> bool:
 def _unseen(outlook: Outlook) -> bool:
     flow = outlook.flow
     in_use = (flow.since or 0.0) - (flow.started_at or 0.0) < _HOUR
-    return outlook.blind and not outlook.covered and flow.down_for >= (outlook.limits.queue_age if in_use else _HOUR)
+    window = outlook.limits.queue_age if in_use and not outlook.works_unseen else _HOUR
+    return outlook.blind and not outlook.covered and flow.down_for >= window
 
 
 def _unconfirmed(outlook: Outlook) -> bool:
@@ -143,7 +147,8 @@ TABLE: tuple[Row, ...] = (
     Row(_ANY, "its jobs fail, and succeed in another cluster", lambda it: it.failing, failover=Failover.YES),
     Row(
         _DOWN,
-        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour)",
+        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour, or if new "
+        "runners have started jobs since the cluster became unreachable)",
         _unseen,
         _ON_FAILURE,
         urgency=_PAGE,
@@ -230,6 +235,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
         failing=SubjectKind.MEMBER in harms,
         rescues=pool.policy.rescues,
         unreachable=member.cluster.silent,
+        works_unseen=works_unseen(view, member),
     )
     if (row := row_for(state, outlook)) is None:
         return None
