@@ -10,7 +10,7 @@ export PYTHONDONTWRITEBYTECODE :=
 UV_LOCK := uv pip compile --quiet --universal --generate-hashes --no-emit-index-url --no-header --no-strip-extras
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all test-slow lint format kube cluster lock bench chaos screenshots harm soak effects generate docs manifests dist sbom audit clean
+.PHONY: help demo test test-all test-slow lint format kube cluster lock bench chaos screenshots harm weeks soak effects generate docs manifests dist sbom audit clean
 
 help:  ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -71,6 +71,9 @@ chaos: $(VENV)/.with-test  ## inject random failures into two daemons and check 
 
 harm: $(VENV)/.with-test  ## play 300 random hours with and without the daemon, and report harm and untrue statements (HARM="--seed 7 --hours 50" or "--explain 7:12")
 	@PYTHONPATH=tests $(BIN)/python -m support.harm $(HARM)
+
+weeks: $(VENV)/.with-test  ## play 14 ordinary days, which must bring no page and no failover (WEEKS="--seed 7 --days 5" or "--explain 7:3:9-11")
+	@PYTHONPATH=tests $(BIN)/python -m support.weeks $(WEEKS)
 
 soak: $(VENV)/.with-test  ## run 1,000 random failure timelines and check the results (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
 	@PYTHONPATH=tests $(BIN)/python -m support.soak
