@@ -1,10 +1,11 @@
-"""The judge of statements finds each kind of contradiction, and accepts what the job log supports."""
+"""The limits of the judge's checks, on a made-up outage. ``test_falsified_plays`` tries the whole judge."""
 
 from dataclasses import replace
 
 import pytest
 from msgspec import structs
 from support.harm.judge import Wait
+from support.truth import counts, outages, queue_times
 from support.truth.happened import ActualEvents, Fault
 from support.truth.judge import contradictions
 from support.truth.said import Page, QueueTimes, Reported, Statement
@@ -12,6 +13,14 @@ from support.truth.said import Page, QueueTimes, Reported, Statement
 from monitor.records.schema import ImpactDoc, IncidentDoc, OverviewDoc
 from monitor.status.schema import HeadlineDoc
 
+CHECKS = (
+    outages.silence,
+    outages.early_ends,
+    outages.repetitions,
+    counts.overstated_queues,
+    counts.overstated_impact,
+    queue_times.wrong_queue_times,
+)
 END = 1800.0
 WAITS = [*[Wait("linux", 0.0, 1500.0)] * 4, *[Wait("linux", 1600.0, 1610.0)] * 96]
 HAPPENED = ActualEvents(WAITS, causes=1)
@@ -28,7 +37,7 @@ def said(*, headline=URGENT, incident=INCIDENT, until=1500.0, **changes) -> Repo
         Statement(at, headline, OverviewDoc([incident])) if at < until else Statement(at, HEALTHY, OverviewDoc())
         for at in map(float, range(0, int(END) + 1, 15))
     ]
-    return replace(Reported(statements, [PAGE], [incident], [TIMES]), **changes)
+    return replace(Reported(statements, [PAGE], [incident], [TIMES], alerts=[PAGE]), **changes)
 
 
 def with_impact(**changes) -> Reported:
@@ -42,31 +51,39 @@ def with_impact(**changes) -> Reported:
         (said(headline=HEALTHY), ["calm headline"]),
         (said(until=900.0), ["calm headline", "no incident", "incident ended early"]),
         (said(pages=[]), ["no page"]),
-        (said(pages=[], headline=structs.replace(URGENT, whose="github")), []),
+        (said(pages=[], headline=structs.replace(URGENT, whose="github")), ["no page"]),
         (said(pages=[Page("", 300.0, 900.0)]), ["no page", "page ended early"]),
         (said(pages=[Page("", 300.0, 900.0), Page("", 900.0, 1500.0)]), []),
         (said(pages=[PAGE, Page("", 310.0, 1500.0)]), ["too many pages"]),
         (said(incidents=[INCIDENT, INCIDENT]), ["too many incidents"]),
-        (with_impact(queued=5), ["too many queued"]),
+        (with_impact(queued=5), ["too high: queued"]),
         (with_impact(jobs_delayed=5), ["too high: jobs delayed"]),
         (with_impact(longest_wait=1700.0), ["too high: longest wait"]),
         (with_impact(job_minutes=125.0), ["too high: job-minutes"]),
         (said(queue_times=[replace(TIMES, jobs=101)]), ["too high: jobs"]),
         (said(queue_times=[replace(TIMES, on_time=80.0)]), ["wrong share on time"]),
         (said(queue_times=[replace(TIMES, on_time=80.0, estimated=True)]), []),
+        (said(queue_times=[replace(TIMES, on_time=60.0, estimated=True)]), ["wrong estimate"]),
     ],
 )
 def test_each_kind_of_contradiction_is_detected(statements: Reported, kinds: list[str]) -> None:
-    assert [text.partition(" after ")[0] for text in contradictions(statements, HAPPENED)] == kinds
+    assert [text.partition(" after ")[0] for text in contradictions(statements, HAPPENED, CHECKS)] == kinds
+
+
+def test_true_blame_of_github_needs_no_page() -> None:
+    statements = said(pages=[], headline=structs.replace(URGENT, whose="github"))
+    assert (
+        contradictions(statements, replace(HAPPENED, faults=[Fault("github_errors", frozenset(), 0.0)]), CHECKS) == []
+    )
 
 
 def test_percentile_must_be_within_one_bucket() -> None:
     happened = ActualEvents([Wait("linux", 0.0, 172.0)] * 100, causes=1)
     for p95, count in ((20, 1), (120, 0), (300, 0), (600, 1)):
         statements = said(until=0.0, pages=[], incidents=[], queue_times=[replace(TIMES, on_time=100.0, p95=p95)])
-        assert len(contradictions(statements, happened)) == count
+        assert len(contradictions(statements, happened, CHECKS)) == count
 
 
 def test_healthy_headline_without_data_is_a_contradiction() -> None:
-    [found] = contradictions(said(), replace(HAPPENED, faults=[Fault("api_unreachable", frozenset(), 1500.0)]))
+    [found] = contradictions(said(), replace(HAPPENED, faults=[Fault("api_unreachable", frozenset(), 1500.0)]), CHECKS)
     assert found.startswith("healthy without data")

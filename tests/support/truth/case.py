@@ -9,6 +9,9 @@ LATE, SEVERAL = 600.0, 3
 LAG = 120.0
 """Seconds by which a statement may lag behind the jobs: a few polls, and GitHub's lists are late too."""
 
+AFTERMATH = 900.0
+"""Seconds for which a cleared fault may still be named: back-offs run out, and a recovery has to be confirmed."""
+
 
 class Case(NamedTuple):
     """One contradiction."""

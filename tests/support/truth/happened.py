@@ -4,8 +4,9 @@ import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 
-from support.harm.judge import Wait, pool_of
+from support.harm.judge import DELAYED, Wait, pool_of
 
 from monitor.model.fleet import Fleet
 from monitor.sim.faults.injector import ActiveFault
@@ -23,6 +24,9 @@ class Fault:
     until: float = math.inf
     pool: str = ""
     arguments: Mapping[str, object] = field(default_factory=dict)
+
+    def hits(self, pool: str, cluster: str) -> bool:
+        return cluster in self.clusters and self.pool in {"", pool}
 
 
 @dataclass(frozen=True)
@@ -54,27 +58,10 @@ class Attempt:
     failed: bool = False
     runner: str = ""
 
-
-@dataclass(frozen=True)
-class ActualEvents:
-    """What happened in one play.
-
-    Attributes:
-        waits: of each job, from its first attempt.
-        causes: number of faults and operator's commands. Each may begin an outage, or make one worse.
-        clusters: the names of all clusters.
-    """
-
-    waits: Sequence[Wait]
-    causes: int
-    faults: Sequence[Fault] = ()
-    attempts: Sequence[Attempt] = ()
-    clusters: Collection[str] = ()
-
-    def faults_in(self, since: float, until: float, names: Collection[str] | None = None) -> list[Fault]:
-        """Return the faults that were active at some time of a period; with ``names`` only those."""
-        active = (fault for fault in self.faults if fault.since <= until and fault.until >= since)
-        return [fault for fault in active if names is None or fault.name in names]
+    def suffered(self, since: float, until: float) -> bool:
+        """Return whether it was delayed or harmed in a period."""
+        delayed = self.left_queue_at >= since and min(self.left_queue_at, until) - self.queued_at > DELAYED
+        return delayed or (self.harmed_at <= until and self.ended_at >= since)
 
 
 class Queue:
@@ -92,9 +79,53 @@ class Queue:
         begins = self._begins[bisect_left(self._begins, since) : bisect_right(self._begins, until)]
         return max(map(self.at, (since, *begins)))
 
-    def fewest(self, since: float, until: float) -> int:
-        ends = self._ends[bisect_left(self._ends, since) : bisect_right(self._ends, until)]
-        return min(map(self.at, (since, *ends)))
+
+@dataclass(frozen=True)
+class ActualEvents:
+    """What happened in one play.
+
+    Attributes:
+        waits: of each job, from its first attempt.
+        causes: number of faults and operator's commands. Each may begin an outage, or make one worse.
+        clusters: the names of all clusters.
+        limits: ``maxRunners`` by pool and cluster, at the start.
+        autoscaled: the clusters whose runners may have to wait for a new node.
+    """
+
+    waits: Sequence[Wait]
+    causes: int
+    faults: Sequence[Fault] = ()
+    attempts: Sequence[Attempt] = ()
+    clusters: Collection[str] = ()
+    limits: Mapping[tuple[str, str], int] = field(default_factory=dict)
+    autoscaled: Collection[str] = ()
+
+    @property
+    def pools(self) -> set[str]:
+        return {pool for pool, _ in self.limits} | {job.pool for job in self.attempts}
+
+    def queue(self, seconds: float = 0.0) -> Queue:
+        """Return the jobs that waited for ``seconds``. Those that no scale set fits only count from 0 seconds."""
+        if seconds not in self._queues:
+            self._queues[seconds] = Queue((wait for wait in self.waits if wait.routable or not seconds), seconds)
+        return self._queues[seconds]
+
+    def waiting(self, at: float, seconds: float) -> list[Attempt]:
+        """Return the attempts that a scale set fits and that have waited for ``seconds``, at least a minute."""
+        return [job for job in self._delayed if job.queued_at + seconds <= at < job.left_queue_at]
+
+    @cached_property
+    def _queues(self) -> dict[float, Queue]:
+        return {}
+
+    @cached_property
+    def _delayed(self) -> list[Attempt]:
+        return [job for job in self.attempts if job.routable and job.left_queue_at - job.queued_at > DELAYED]
+
+    def faults_in(self, since: float, until: float, names: Collection[str] | None = None) -> list[Fault]:
+        """Return the faults that were active at some time of a period; with ``names`` only those."""
+        active = (fault for fault in self.faults if fault.since <= until and fault.until >= since)
+        return [fault for fault in active if names is None or fault.name in names]
 
 
 class Chronicle:
@@ -109,6 +140,12 @@ class Chronicle:
         self._jobs = {job.id: job for job in world.jobs.live()}
         self._harmed_at: dict[int, float] = {}
         self._cut_off_at: dict[int, float] = {}
+        self._limits = {
+            (member.pool, member.cluster): scale_set.max_runners
+            for member in fleet.members
+            for scale_set in world.arcs[member.cluster].scale_sets.values()
+            if scale_set.name == member.scale_set
+        }
         world.github.watchers.append(self._see)
 
     def look(self) -> None:
@@ -130,7 +167,9 @@ class Chronicle:
         faults = sorted([*self._ended, *(fault for _, fault in self._active.values())], key=lambda fault: fault.since)
         jobs = (job for job in self._jobs.values() if not (job.ghost or job.canary or job.state in HELD))
         attempts = [self._attempt(job) for job in jobs]
-        return ActualEvents(waits, max(len(faults) + commands, 1), faults, attempts, tuple(self._fleet.clusters))
+        causes = max(len(faults) + commands, 1)
+        autoscaled = [name for name, arc in self._world.arcs.items() if arc.nodes is not None]
+        return ActualEvents(waits, causes, faults, attempts, tuple(self._fleet.clusters), self._limits, autoscaled)
 
     def _see(self, job: Job) -> None:
         self._jobs[job.id] = job

@@ -1,7 +1,8 @@
 """What people got from the daemon in one play, on every channel."""
 
 import math
-from collections.abc import Mapping, Sequence
+from bisect import bisect_right
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from monitor.records.schema import IncidentDoc, OverviewDoc
@@ -9,6 +10,10 @@ from monitor.status.schema import HeadlineDoc
 
 SLACK, PAGERDUTY, ALERTMANAGER = "slack", "pagerduty", "alertmanager"
 STATUS, EXPLAIN, REPORT = "status", "explain", "report"
+
+ALL_HEALTHY = "All healthy"
+
+_SAMPLED_EVERY = 30.0
 
 
 @dataclass(frozen=True)
@@ -18,6 +23,11 @@ class Statement:
     at: float
     headline: HeadlineDoc
     overview: OverviewDoc
+
+    @property
+    def all_healthy(self) -> bool:
+        """Whether the headline's colour or its words say so."""
+        return self.headline.level == "ok" or ALL_HEALTHY in self.headline.title
 
 
 @dataclass
@@ -85,3 +95,21 @@ class Reported:
     messages: Sequence[Message] = ()
     screens: Sequence[Screen] = ()
     loss_causes: Mapping[str, str] = field(default_factory=dict)
+
+    def samples(self) -> Iterator[Statement]:
+        """Yield a statement every half minute, which is enough to find what lasts for minutes."""
+        due = -math.inf
+        for one in self.statements:
+            if one.at >= due:
+                due = one.at + _SAMPLED_EVERY
+                yield one
+
+    def statement_at(self, at: float) -> Statement:
+        """Return the newest statement at a time."""
+        return self.statements[max(bisect_right(self.statements, at, key=lambda one: one.at) - 1, 0)]
+
+    def incidents_shown(self) -> Iterator[tuple[float, IncidentDoc]]:
+        """Yield every incident of every statement with its time, and then all incidents as of the end."""
+        for one in self.statements:
+            yield from ((one.at, incident) for incident in (*one.overview.incidents, *one.overview.mitigated))
+        yield from ((self.statements[-1].at, incident) for incident in self.incidents)
