@@ -102,7 +102,7 @@ def _switches(number: int) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class DecisionChange:
+class ImaginedChange:
     """A pool's decision from ``after`` seconds on."""
 
     pool: str
@@ -110,7 +110,7 @@ class DecisionChange:
     decision: Decision
 
 
-def steps(walked: Iterable[ReplayedCycle], began: float, pools: Sequence[str]) -> tuple[DecisionChange, ...]:
+def steps(walked: Iterable[ReplayedCycle], began: float, pools: Sequence[str]) -> tuple[ImaginedChange, ...]:
     """Return the changes of the pools' decisions, up to and including the first switch of each."""
     newest: dict[str, tuple[object, ...]] = {}
     switched: set[str] = set()
@@ -130,14 +130,14 @@ def steps(walked: Iterable[ReplayedCycle], began: float, pools: Sequence[str]) -
             )
             if newest.get(pool) != now:
                 newest[pool] = now
-                found.append(DecisionChange(pool, each.frame.at - began, decision))
+                found.append(ImaginedChange(pool, each.frame.at - began, decision))
             if decision.kind is DecisionKind.SWITCH:
                 switched.add(pool)
     return tuple(found)
 
 
 def imagined_text(
-    changes: Sequence[DecisionChange], faults: Sequence[str], seen_at: float, now: float, horizon: float
+    changes: Sequence[ImaginedChange], faults: Sequence[str], seen_at: float, now: float, horizon: float
 ) -> RenderableType:
     """Return the steps as a table, with a sentence for each pool beneath."""
     head = Text(f"Simulating {' and '.join(faults)}", style="bold")
@@ -154,7 +154,7 @@ def imagined_text(
     return Group(head, Text(), listing, Text(), *ends, foot)
 
 
-def imagined_data(changes: Sequence[DecisionChange]) -> list[dict[str, Any]]:
+def imagined_data(changes: Sequence[ImaginedChange]) -> list[dict[str, Any]]:
     """Return the steps as plain data."""
     return [{"pool": step.pool, "after": step.after, **_data(step.decision)} for step in changes]
 
