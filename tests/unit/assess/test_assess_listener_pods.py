@@ -137,6 +137,7 @@ class TestListenerNotStarting:
         assert verdict.finding is not None
         assert (verdict.finding.code, verdict.outranked[0]) == ("SameFaultEverywhere", "ListenerNotStarting")
         assert found(seen, "NoHealthyMember").reaction is Reaction.HOLD
+        assert "(east: ListenerNotStarting; west: ListenerNotStarting)" in found(seen, "NoHealthyMember").sentence
 
 
 class TestListenerSilent:
