@@ -19,7 +19,7 @@ class _Told:
     """What Slack knows of one incident.
 
     Attributes:
-        alert: the newest one that was sent for it.
+        alert: the newest one that was sent for it; notices take their thread and links from it.
         facts: as of that message; ``newest`` are those of the last cycle, which have not changed since ``newest_at``.
     """
 
@@ -46,7 +46,9 @@ class FollowUps:
         alerting = {alert.incident for alert in active if alert.ends and alert.severity is not Severity.INFO}
         for update in sent:
             if update.record and _is_message(update, alerting):
-                self._told[update.record.id] = _Told(update.alert, _facts(update.record))
+                # A finished switch has no runbook, so the earlier alert remains the source of the links.
+                earlier = None if update.alert.ends else self._told.get(update.record.id)
+                self._told[update.record.id] = _Told(earlier.alert if earlier else update.alert, _facts(update.record))
         incidents = [one for one in status.records.incidents if one.id in self._told] if self._told else []
         self._told = {incident.id: self._told[incident.id] for incident in incidents}
         notices = []

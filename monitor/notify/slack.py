@@ -332,7 +332,9 @@ def _urgency(update: AlertUpdate) -> str:
 
 def _links(alike: Sequence[Alert], page_url: str) -> str:
     """Return the links that fit, the most important first."""
-    places = links(alike) | ({"Status page": place(alike[0], page_url)} if page_url else {})
+    places, on_page = links(alike), place(alike[0], page_url)
+    if on_page and on_page not in places.values():
+        places["Status page"] = on_page
     line = ""
     for word, url in places.items():
         longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
