@@ -523,7 +523,7 @@ groups:
         annotations:
           summary: 'Automation for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}'
           description: >-
-            Automatic failover for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}. Run `arc-monitor unpause` if the pause is no longer needed.
+            Automation for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}. Run `arc-monitor unpause` if the pause is no longer needed.
           runbook_url: http://localhost:9630/docs/runbooks/paused-long.md
           dashboard: /d/arc-monitor-switches{{ if ne $labels.pool "*" }}?var-pool={{ $labels.pool | urlquery }}{{ end }}
       - alert: ArcMonitorKillSwitch
@@ -534,7 +534,7 @@ groups:
         annotations:
           summary: 'The arc-monitor kill switch is on'
           description: >-
-            Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
+            arc-monitor changes nothing in GitHub, not even on an operator's request. Remove the kill switch file to allow changes again.
           runbook_url: http://localhost:9630/docs/runbooks/kill-switch.md
           dashboard: /d/arc-monitor-switches
       - alert: ArcMonitorDrillOverdue

@@ -406,7 +406,7 @@ tests:
         pool: '*'
       exp_annotations:
         summary: Automation for all pools has been paused for 4h 20m 0s
-        description: Automatic failover for all pools has been paused for 4h 20m 0s. Run `arc-monitor unpause` if the pause is no longer needed.
+        description: Automation for all pools has been paused for 4h 20m 0s. Run `arc-monitor unpause` if the pause is no longer needed.
         runbook_url: http://localhost:9630/docs/runbooks/paused-long.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 310m
@@ -426,7 +426,7 @@ tests:
         severity: ticket
       exp_annotations:
         summary: The arc-monitor kill switch is on
-        description: Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
+        description: arc-monitor changes nothing in GitHub, not even on an operator's request. Remove the kill switch file to allow changes again.
         runbook_url: http://localhost:9630/docs/runbooks/kill-switch.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 30m

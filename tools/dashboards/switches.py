@@ -153,6 +153,7 @@ def _drills() -> list[Panel]:
             "timeseries",
             {"{{pool}}": f"time() - {pool('arc_monitor_drill_last_success_timestamp_seconds')}"},
             unit="s",
+            needs="a drill that has passed",
         ),
         Panel(
             "Time since last drill",
@@ -160,6 +161,7 @@ def _drills() -> list[Panel]:
             "timeseries",
             {"{{pool}}": f"time() - {pool('arc_monitor_drill_last_attempt_timestamp_seconds')}"},
             unit="s",
+            needs="a drill",
         ),
         Panel(
             "Drill interval elapsed",
@@ -171,5 +173,6 @@ def _drills() -> list[Panel]:
             },
             unit="percentunit",
             alarm=1.5,
+            needs="scheduled drills, and one that has passed",
         ),
     ]
