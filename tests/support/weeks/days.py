@@ -46,11 +46,14 @@ _TURNS = (Setup.ONE_CLUSTER, Setup.STANDBY, Setup.OBSERVED_STANDBY, Setup.ONE_CL
 
 @dataclass(frozen=True)
 class Fault:
-    """A fault of the simulator that begins some seconds after its event, and is cleared ``lasts`` seconds later."""
+    """A fault of the simulator that begins some seconds after its event, and is cleared ``lasts`` seconds later.
+
+    By default it lasts longer than a cycle, so that the judge sees a one-time event too.
+    """
 
     name: str
     after: float = 0.0
-    lasts: float = 1.0
+    lasts: float = 20.0
     arguments: Mapping[str, object] = field(default_factory=dict)
 
 
