@@ -10,7 +10,8 @@ from typing import Final
 from monitor.model.fleet import Pool
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.job_log import JobRow
-from monitor.model.service import KEEPS_UP
+from monitor.model.member_name import member_name
+from monitor.model.service import KEEPS_UP, Service
 from monitor.model.status import Status
 from monitor.model.verdict import Health, Subject, SubjectKind
 from monitor.records.jobs import open_clusters
@@ -46,6 +47,7 @@ class PoolWaits:
     def __init__(self) -> None:
         self._behind: dict[str, _Periods] = defaultdict(_Periods)
         self._full: dict[str, _Periods] = defaultdict(_Periods)
+        self._stopped: dict[str, _Periods] = defaultdict(_Periods)
         self._at = 0.0
         self._poll = 0.0
 
@@ -62,6 +64,9 @@ class PoolWaits:
                 self._behind[name].add(now - waited, now, self._slack)
             if any(flow.demand is not None and flow.demand.full and flow.demand.wanted for flow in flows):
                 self._full[name].add(now, now, self._poll)
+            for member, flow in zip(pool.members, flows, strict=True):
+                if flow.service in {Service.STALLED, Service.DOWN}:
+                    self._stopped[member.name].add(now, now, self._slack)
         self._at = now
 
     @property
@@ -81,8 +86,11 @@ class PoolWaits:
         # A runner that took its job as soon as it was up may have been awaited ever since it was created.
         cold = row.container_at is None or row.started_at - row.container_at < self._slack
         at = min(row.started_at, row.runner_at or 0) if cold else row.started_at
-        since = behind.start_of(at, self._slack)
-        return max(0, int(min(at, at if since is None else since) - self._slack))
+        # A closed member that starts no jobs may hold one unnoticed, while the rest of its pool keeps up.
+        stopped = self._stopped[member_name(row.pool, row.cluster)]
+        starts = (periods.start_of(at, self._slack) for periods in (behind, stopped))
+        earliest = min([at, *(since for since in starts if since is not None)])
+        return max(0, int(earliest - self._slack))
 
 
 def _keeps_up(status: Status, pool: Pool) -> bool:
