@@ -89,3 +89,17 @@ async def test_advice_for_a_refused_token_follows_the_http_status(tmp_path, monk
     site.rig.crash()
     _, hint = (await site.watch(MINUTE))["GitHubAccessDenied", "acme"].hints
     assert advice in hint
+
+
+async def test_without_a_token_a_cluster_that_stays_unreachable_pages(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", "")  # no gh
+    site = Installation(tmp_path, monkeypatch)
+    site.token = ""
+    site.single()
+    site.wait(MINUTE)
+    await site.daemon(MINUTE)
+    site.world.faults.start("region_dark", cluster="north")
+    await site.watch(MINUTE)
+    assert pages(site) == []
+    await site.watch(5 * MINUTE)
+    assert "Can't reach cluster north" in repr(pages(site))

@@ -65,6 +65,7 @@ function clustersState(status) {
 }
 
 function githubState(status) {
+  if (!status.github.length) return ["GitHub", "blind", "No token"];
   return ["GitHub", worst(status.github.map((item) => health(item.verdict)))];
 }
 

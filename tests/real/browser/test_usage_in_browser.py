@@ -9,10 +9,11 @@ from playwright.sync_api import expect
 from support import samples
 from support.samples.fleet import CONNECTION, pool_of
 from support.web import axe, fleets
-from support.web.browser import HOSTILE, SCREENSHOTS, SIZES, browser, visit
+from support.web.browser import HOSTILE, SCREENSHOTS, SIZES, browser, unfold, visit
 from support.web.sample_history import aside
 from support.web.sample_jobs import rows_of, store_rows, store_samples
 from support.web.site import LastShown, serving
+from support.wording.failover import about_failover
 
 from monitor.model.fleet import Cluster, Fleet, Policy
 from monitor.model.text import HOUR
@@ -102,3 +103,16 @@ def test_second_pool_gets_no_advice_on_a_standby(browser, site):
     words = page.locator("main").inner_text().lower()
     assert any(word in words for word in ("failover", "standby", "overflow")) == (len(site.pools) > 2)
     page.close()
+
+
+def test_no_view_of_one_cluster_speaks_of_failover(browser):
+    fleet = Fleet(
+        {"east-1": Cluster("east-1", "us-east")}, {"gpu": pool_of("gpu", ["east-1"], Policy())}, (CONNECTION,)
+    )
+    with serving() as served:
+        served.show(replace(fleets.loaded(samples.all_healthy(time.time(), fleet)), history=()))
+        for path in ("", "pools/gpu", "clusters", "activity"):
+            page = visit(browser, served, path)
+            unfold(page)
+            assert about_failover(page.locator("main").inner_text()) == [], path
+            page.close()
