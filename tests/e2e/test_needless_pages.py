@@ -40,10 +40,10 @@ async def pages(rig):
     return [message.text for message in (await rig.reported()).messages if message.urgent]
 
 
-@pytest.mark.parametrize("setup", [Setup.ONE_CLUSTER, Setup.STANDBY])
+@pytest.mark.parametrize("setup", [Setup.ONE_CLUSTER, Setup.STANDBY, Setup.ACTIVE_ACTIVE])
 async def test_first_cold_start_of_13_minutes_pages_nobody(tmp_path, setup):
     rig = await settled(tmp_path, setup, WINDOWS)
-    await rig.begin(run_of(4))
+    await rig.begin(run_of(10))
     await rig.run(15 * MINUTE)
     assert all(12 * MINUTE < wait.until - wait.since < 15 * MINUTE for wait in rig.happened().waits)
     assert (await pages(rig), rig.failovers) == ([], {})
