@@ -98,7 +98,8 @@ def false_screens(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield the outputs of ``status`` and ``explain``, and the reports, that differ from the page."""
     incidents = {incident.id: incident for incident in said.incidents}
     for screen in said.screens:
-        one = said.statement_at(screen.at)
+        # While a switch runs, several cycles can have the same time. The first of them is the one that is rendered.
+        one = next((one for one in said.statements if one.at == screen.at), said.statements[-1])
         if screen.command == STATUS:
             yield from _false_status(screen, one)
         elif screen.command == EXPLAIN:

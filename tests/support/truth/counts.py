@@ -10,6 +10,9 @@ from support.truth.said import Reported, Statement
 
 from monitor.records.schema import IncidentDoc
 
+LISTED_IN_FULL = 30
+"""Most queued jobs that must all be read from GitHub. Each run costs a request, so a longer list is read in part."""
+
 
 def overstated_queues(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     for one in said.statements:
@@ -98,7 +101,8 @@ def _visible_queue(pool: str, at: float, happened: ActualEvents) -> list[Attempt
         return []
     recent = happened.faults_in(at - LAG, at)
     github_works = not any(fault.name in faults.HIDES_GITHUB for fault in recent)
-    listed = [job for job in jobs if job.listed and github_works]
+    short = sum(job.listed and job.queued_at <= at < job.left_queue_at for job in happened.attempts) <= LISTED_IN_FULL
+    listed = [job for job in jobs if job.listed and github_works and short]
     mute = {name for fault in recent if fault.name not in faults.NO_PODS | faults.FEW_PODS for name in fault.clusters}
     wanted = []
     for cluster in {*happened.clusters} - mute:

@@ -15,12 +15,12 @@ class Defect(NamedTuple):
 DEFECTS = (
     Defect(
         "A few lost jobs are in the job log, but the headline stays 'All healthy'.",
-        {"K12", "K25", "K26"},
+        {"K12", "K25", "K25b", "K26"},
         ("healthy despite losses",),
     ),
     Defect(
-        "An incident about failing jobs is urgent on the page some minutes before its page is sent.",
-        {"K12", "K26"},
+        "An incident is urgent on the page about five minutes before its page is sent.",
+        {"K1b", "K12", "K25a", "K26", "K28"},
         ("incident not told",),
     ),
     Defect(
@@ -30,13 +30,33 @@ DEFECTS = (
     ),
     Defect(
         "While no cluster can be read, the pager is told that, and not the incident's count and cause.",
-        {"F5a", "P13"},
+        {"F5a", "P12", "P13"},
         ("incident not told", "no page from Alertmanager"),
     ),
     Defect(
         "A failover that waits for approval pages, although another open cluster starts all jobs on time.",
         {"J1"},
         ("needless page", "needless alarm"),
+    ),
+    Defect(
+        "An unreachable cluster pages, although its standby is open and no job is delayed.",
+        {"K1b"},
+        ("needless page",),
+    ),
+    Defect(
+        "An alert that is delivered just before its incident opens lacks the incident's title.",
+        {"K11"},
+        ("incident not told to alertmanager",),
+    ),
+    Defect(
+        "Jobs that GitHub lists are not all counted while their cluster shows no cause.",
+        {"D1c", "E5c"},
+        ("too low",),
+    ),
+    Defect(
+        "The report of a resolved incident with an unknown cause still says that its jobs are queued.",
+        {"E5c"},
+        ("too high in report: queued",),
     ),
     Defect(
         "Jobs that wait for their own pod in a closed cluster leave the count of queued jobs before they time out.",

@@ -40,10 +40,16 @@ def _needless_alarm(one: Statement, happened: ActualEvents) -> Iterator[Case]:
 def _needs_a_person(one: Statement, happened: ActualEvents) -> bool:
     return (
         happened.queue(DELAYED).most(one.at - JUST_NOW, one.at) > 0
+        or _assigned_job_is_delayed(one.at, happened)
         or _jobs_fail(one.at, happened)
         or _pool_cant_start_jobs(one, happened)
         or _daemon_cant_work(one.at, happened)
     )
+
+
+def _assigned_job_is_delayed(at: float, happened: ActualEvents) -> bool:
+    """Return whether a job waits in a cluster. GitHub has assigned it, so a scale set has its labels after all."""
+    return any(job.assigned_at <= at and job.queued_at + DELAYED <= at < job.left_queue_at for job in happened.attempts)
 
 
 def _jobs_fail(at: float, happened: ActualEvents) -> bool:
