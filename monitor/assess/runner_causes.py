@@ -13,7 +13,7 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.losses import DEAD_NODE
+from monitor.model.losses import DEAD_CONTAINER, DEAD_NODE
 
 CONTROLLER_FAILS = "the ARC controller logs an error"
 
@@ -23,6 +23,7 @@ _CAUSES = {
     SCALING_UP: "the cluster is scaling up",
     PULLING: "an image pull is in progress",
     DEAD_NODE: "ARC is still counting runners on a dead node",
+    DEAD_CONTAINER: "ARC is still counting runners whose container has died",
     NO_POD: "ARC hasn't created the runners' pods",
     CONTROLLER_SLOW: "the ARC controller is slow",
     POD_FAILED: "pods are crashing at startup",

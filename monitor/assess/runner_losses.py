@@ -3,10 +3,12 @@
 The measure is the share of its runners, not their number in a period, so it holds at any traffic.
 """
 
+from collections.abc import Sequence
+
 from monitor.assess.shares import CLEARLY, at_least
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import WINDOW
-from monitor.model.losses import LossState, RunnerLoss
+from monitor.model.losses import LossCause, LossState, RunnerLoss
 
 SEVERAL = 3
 """Fewest minutes in which runners were lost, which rules out a single event such as the loss of a large node."""
@@ -16,6 +18,15 @@ LOOKS_BACK = 2 * 3600.0
 
 _BY_CHANCE = 0.05
 """Probability below which normal ends in a row are not put down to chance."""
+
+MOST = 0.5
+"""Share of lost jobs above which a person is paged."""
+
+LASTING = 600.0
+"""Seconds for which most jobs must have been lost, if there are too few of them to be sure of their share."""
+
+_ENDS_SERIES = 6
+"""Normal ends in a row that show that most jobs are no longer lost; otherwise their probability is below 2 %."""
 
 
 def losses_of(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
@@ -53,16 +64,7 @@ def repeated_losses(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
 
     That lasts until none was lost for ``WINDOW`` seconds and several runners have ended normally.
     """
-    ends = member.memory.ends
-    if ends is None:
-        return ()
-    # Only the watch of this process knows how many runners ended normally between two losses.
-    succeeded = {loss.runner for loss in _stored(view, member) if loss.state is LossState.WITHDRAWN}
-    losses = [loss for loss in ends.losses if view.now - loss.at <= LOOKS_BACK and loss.runner not in succeeded]
-    if not losses:
-        return ()
-    if view.now - losses[-1].at > WINDOW and ends.total - losses[-1].ordinal >= SEVERAL:
-        return ()
+    losses = _current(view, member)
     # A series is judged as of its newest loss, so that it does not flap with each job that succeeds.
     minutes: set[float] = set()
     first = None
@@ -71,3 +73,51 @@ def repeated_losses(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
         if len(minutes) >= SEVERAL and at_least(len(losses) - index, losses[-1].ordinal - loss.ordinal + 1) >= CLEARLY:
             first = index
     return () if first is None else tuple(losses[first:])
+
+
+def mostly_lost(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
+    """Return the losses that show that most of a member's jobs keep being lost, oldest first; empty if they don't."""
+    ends, losses = member.memory.ends, _current(view, member)
+    if ends is None or not losses:
+        return ()
+    minutes: set[float] = set()
+    runs: set[int] = set()
+    first, next_ordinal, drained = None, ends.total + 1, 0
+    for index, loss in reversed(list(enumerate(losses))):
+        if next_ordinal - loss.ordinal > _ENDS_SERIES:
+            break
+        next_ordinal = loss.ordinal
+        minutes.add(loss.at // 60)
+        runs.add(loss.run_id)
+        drained += loss.cause is LossCause.DRAINED
+        lost, ended = len(losses) - index, losses[-1].ordinal - loss.ordinal + 1
+        # One large node, or one run whose jobs all need too much memory, is a single event.
+        several = min(len(minutes), len(runs)) >= SEVERAL
+        if several and _are_most(lost, ended, losses[-1].at - loss.at, planned=2 * drained > lost):
+            first = index
+    return () if first is None else tuple(losses[first:])
+
+
+def _are_most(lost: int, ended: int, seconds: float, *, planned: bool) -> bool:
+    """Return whether ``lost`` of the ``ended`` jobs of a period show that most jobs keep being lost."""
+    likely_share = at_least(lost, ended)
+    sure = likely_share >= MOST  # 7 of 7, or 15 of 18
+    # An upgrade drains one node after the other, and ends by itself.
+    if planned:
+        return sure and seconds >= WINDOW
+    # A quiet pool takes hours to be sure. There, as much evidence as 3 of 3 is enough, such as 7 of 10.
+    probable = lost > MOST * ended and likely_share >= at_least(SEVERAL, SEVERAL)
+    return sure or (probable and seconds >= LASTING)
+
+
+def _current(view: View, member: MemberView) -> Sequence[RunnerLoss]:
+    """Return the losses that the watch has seen recently; none if jobs have been ending normally for a while."""
+    ends = member.memory.ends
+    if ends is None or not ends.losses:
+        return ()
+    # Only the watch of this process knows how many runners ended normally between two losses.
+    succeeded = {loss.runner for loss in _stored(view, member) if loss.state is LossState.WITHDRAWN}
+    losses = [loss for loss in ends.losses if view.now - loss.at <= LOOKS_BACK and loss.runner not in succeeded]
+    if losses and view.now - losses[-1].at > WINDOW and ends.total - losses[-1].ordinal >= SEVERAL:
+        return ()
+    return losses

@@ -130,6 +130,11 @@ class Cycle:
         """Return the memory of ``assess``, from which the probes learn which listeners to inspect."""
         return self._memory
 
+    @property
+    def still_working(self) -> frozenset[str]:
+        """Return the runners on lost nodes whose job GitHub has not ended, so that no other job waits in its place."""
+        return self._lost_jobs.still_working() if self._lost_jobs else frozenset()
+
     def proving(self, cluster: str) -> frozenset[str]:
         """Return the scale sets of a cluster for which its probe must look for started jobs.
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from monitor.assess.rules.losses import RUNNERS_LOST
 from monitor.assess.rules.pools import RETURNED_MEMBER, STANDBY_UNTESTED
 from monitor.decide import wording
 from monitor.decide.guard import Change, permitted
@@ -361,4 +362,5 @@ def _problem(subject: Subject, verdict: Verdict | None) -> str:
     if verdict.health is not Health.HEALTHY:
         return f"{name} has only just recovered."
     relevant = (one for one in verdict.findings if one.reaction is not Reaction.NONE)
-    return next((one.sentence for one in relevant if one.code not in {STANDBY_UNTESTED.code, RETURNED_MEMBER.code}), "")
+    harmless = {STANDBY_UNTESTED.code, RETURNED_MEMBER.code, RUNNERS_LOST.code}
+    return next((one.sentence for one in relevant if one.code not in harmless), "")

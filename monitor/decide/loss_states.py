@@ -37,7 +37,9 @@ def with_seen(known: LostJobs, assessment: Assessment) -> LostJobs:
 def after_reading(lost: LostRun, run: RunJobs, settings: RescueSettings, now: float) -> tuple[RunnerLoss, ...]:
     """Return the losses of a run with what GitHub shows of their jobs."""
     listed = settings.lists_workflow(run.repository, run.workflow)
-    return tuple(_checked(loss, run, now, listed=listed and loss.runner in lost.listed) for loss in lost.losses)
+    job_ids = {job.runner: job.id for job in run.jobs}
+    named = (replace(loss, job_id=job_ids.get(loss.runner, loss.job_id)) for loss in lost.losses)
+    return tuple(_checked(loss, run, now, listed=listed and loss.runner in lost.listed) for loss in named)
 
 
 def _checked(loss: RunnerLoss, run: RunJobs, now: float, *, listed: bool) -> RunnerLoss:

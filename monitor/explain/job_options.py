@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
-from monitor.assess.rule import ON_DEAD_NODE, REMOVE_IDLE
+from monitor.assess.rule import DELETE_DEAD, REMOVE_IDLE, delete_dead
 from monitor.assess.runner_causes import cause, controller_cause, main_trouble, short_cause
 from monitor.assess.stranding import Alternative, Holding
 from monitor.explain.job_routing import Refusal, refusal
@@ -25,7 +25,7 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.losses import DEAD_NODE
+from monitor.model.losses import DEAD_RUNNER
 from monitor.model.text import count, is_command, quoted
 from monitor.model.verdict import Assessment, Health
 
@@ -252,9 +252,8 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
         return _controller_log(installed, team)
     if trouble is None:
         return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
-    if trouble.reason == DEAD_NODE:
-        pods = " ".join(map(quoted, trouble.examples))
-        return f"Notify the platform team. {ON_DEAD_NODE}", f"{home} delete pod {pods} --force --grace-period=0"
+    if trouble.reason in DEAD_RUNNER:
+        return f"Notify the platform team. {DELETE_DEAD[trouble.reason]}", f"{home} {delete_dead(trouble)}"
     if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
         return team, f"{home} describe pod {quoted(trouble.examples[0])}"
     return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()

@@ -13,6 +13,11 @@ DEAD_NODE = "NodeLost"
 ARC counts it as running until its pod is gone, so the next job gets no runner.
 """
 
+DEAD_CONTAINER = "RunnerExited"
+"""The same for a runner whose container has died during a job, while its pod stays Running (ARC#4155)."""
+
+DEAD_RUNNER = frozenset({DEAD_NODE, DEAD_CONTAINER})
+
 
 class LossCause(StrEnum):
     """Why a job lost its runner. The values are part of the API, and counts are stored in this order."""
@@ -54,6 +59,7 @@ class RunnerLoss:
         ordinal: the value of ``RunnerEnds.total`` that includes this runner, in the process that saw it.
         counted_at: when it was added to the counters, which can't take it back; None while its job may succeed.
         left_because: why a job of a listed workflow is not re-run, as a clause that follows "because".
+        job_id: GitHub's number for its job; 0 until GitHub has been asked.
     """
 
     runner: str
@@ -65,6 +71,19 @@ class RunnerLoss:
     state: LossState = LossState.SEEN
     counted_at: float | None = None
     left_because: str = ""
+    job_id: int = 0
+
+    @property
+    def job_may_run(self) -> bool:
+        """Whether its job may still be running, because containers outlive a kubelet that has stopped."""
+        undecided = self.counted_at is None and self.state is not LossState.WITHDRAWN
+        return undecided and self.cause is LossCause.NODE_GONE
+
+    @property
+    def path(self) -> str:
+        """The page of its job at GitHub, or else that of its run, without the server."""
+        run = f"{self.repository}/actions/runs/{self.run_id}"
+        return f"{run}/job/{self.job_id}" if self.job_id else run
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +106,18 @@ class LostJobs:
         by_member = {member: tuple(new.get(loss.runner, loss) for loss in own) for member, own in self.losses.items()}
         return replace(self, losses=by_member)
 
+    def still_working(self) -> frozenset[str]:
+        """Return the runners on lost nodes whose job GitHub has not ended."""
+        return frozenset(loss.runner for own in self.losses.values() for loss in own if loss.job_may_run)
+
+
+@dataclass(frozen=True, slots=True)
+class RunSize:
+    """How many jobs of one workflow run have recently started or ended in a scale set, and when the last did."""
+
+    jobs: int
+    active_at: float
+
 
 @dataclass(frozen=True, slots=True)
 class RunnerEnds:
@@ -96,12 +127,14 @@ class RunnerEnds:
         scale_set: name of its AutoscalingRunnerSet.
         total: number of runners that have ended, for any reason.
         losses: those of the last hours that were lost with their job, oldest first.
+        runs: the largest runs that have recently had jobs on them, largest first.
     """
 
     namespace: str
     scale_set: str
     total: int = 0
     losses: tuple[RunnerLoss, ...] = ()
+    runs: tuple[RunSize, ...] = ()
 
 
 LossCounts = tuple[int, ...]

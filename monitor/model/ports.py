@@ -53,6 +53,7 @@ class ClusterProbe(Protocol):
         suspects: frozenset[str] = frozenset(),
         proving: frozenset[str] = frozenset(),
         doubted: frozenset[str] = frozenset(),
+        working: frozenset[str] = frozenset(),
     ) -> ClusterObservation:
         """Poll once.
 
@@ -60,6 +61,7 @@ class ClusterProbe(Protocol):
             suspects: names of the listeners whose log should be read.
             proving: names at GitHub of the scale sets whose job starts should be detected.
             doubted: names at GitHub of the scale sets whose runners should be counted one by one.
+            working: names of the runners on lost nodes whose job GitHub still shows as running.
         """
 
     async def runs(self) -> RunsAtWork:

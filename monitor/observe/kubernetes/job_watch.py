@@ -9,12 +9,14 @@ from collections.abc import Callable, Iterable, Sequence
 from monitor.model.fleet import Timing
 from monitor.model.github import Run
 from monitor.model.job_log import EndedJob, GapReason, LogGap
+from monitor.model.losses import RunSize
 from monitor.model.ports import Clock
 from monitor.model.runs import RunsAtWork
 from monitor.model.settings import ClusterAccess
 from monitor.observe.kubernetes import list_reader
 from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS, EphemeralRunner
 from monitor.observe.kubernetes.list_reader import Query
+from monitor.observe.kubernetes.run_sizes import RunSizes
 from monitor.observe.kubernetes.runner_lives import RunnerLives
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE, Key
 from monitor.observe.kubernetes.transport import KubeTransport
@@ -54,6 +56,7 @@ class _Runners:
         self.watch = Watch(transport, clock, _RUNNERS, namespace, self)
         self.may_watch = True
         self.lives = RunnerLives(lambda: clock.now() - skew())
+        self.runs = RunSizes()
         self.started = deque[EphemeralRunner](maxlen=_MOST_STARTED)
         self.missed = deque[tuple[float, float, GapReason]](maxlen=_MOST_GAPS)
         self._listed = False
@@ -93,8 +96,11 @@ class _Runners:
         self._see(item, deleted=deleted, at=self._clock.now() - self._skew() if prompt else None)
 
     def _see(self, runner: EphemeralRunner, *, deleted: bool, at: float | None) -> None:
-        if self.lives.see_runner(runner, deleted=deleted, at=at):
+        new_job = self.lives.see_runner(runner, deleted=deleted, at=at)
+        if new_job:
             self.started.append(runner)
+        if new_job or deleted or runner.done:
+            self.runs.see(runner, self._clock.now())
 
 
 class JobWatch:
@@ -135,7 +141,12 @@ class JobWatch:
                 runners.lives.see_pending_job_pod(key, until)
         for runners in self._namespaces.values():
             runners.poll()
+            runners.runs.forget_old(self._clock.now())
         self._collect()  # so that memory stays bounded even if the log is stuck
+
+    def largest_runs(self) -> dict[Key, tuple[RunSize, ...]]:
+        """Return the largest runs that have recently had jobs, by namespace and name of their scale set."""
+        return {key: runs for runners in self._namespaces.values() for key, runs in runners.runs.largest().items()}
 
     def take_ended(self) -> list[EndedJob]:
         """Return the jobs that have ended since the last call."""

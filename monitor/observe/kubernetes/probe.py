@@ -203,8 +203,11 @@ class KubernetesProbe:
         suspects: frozenset[str] = frozenset(),
         proving: frozenset[str] = frozenset(),
         doubted: frozenset[str] = frozenset(),
+        working: frozenset[str] = frozenset(),
     ) -> ClusterObservation:
         """Poll once; see ``ports.ClusterProbe.poll``."""
+        if self._runner_pods is not None:
+            self._runner_pods.working = working
         began = self._clock.now()
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
         reader = Reader(self._transport, self._clock, limit, self._time, self._cache)

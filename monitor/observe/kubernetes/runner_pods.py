@@ -9,7 +9,7 @@ from sys import intern
 from typing import NamedTuple
 
 from monitor.model.kubernetes import RUNNER_CONTAINER
-from monitor.model.losses import DEAD_NODE, LossCause
+from monitor.model.losses import DEAD_CONTAINER, DEAD_NODE, LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.runners import Runner, pending_pod
@@ -20,6 +20,12 @@ INTERRUPTED_WITHIN = 60.0
 
 It exits with 0 after a signal too. With a long grace period, one that exits later has finished its job.
 """
+
+JOB_ENDS_AFTER = 600.0
+"""Seconds after which GitHub has ended the job of a runner that it can't reach."""
+
+_RESTARTS_UNTIL_JOB_ENDS = 6
+"""Restarts of a container that take that long: the kubelet waits 10, 20, 40, 80, 160 and 300 seconds."""
 
 _DISRUPTIONS = {
     "DeletionByTaintManager": LossCause.NODE_GONE,
@@ -45,6 +51,8 @@ class RunnerPod(NamedTuple):
         clean_exit: whether its runner has exited with 0; ``exited_at`` is when it exited, with any code.
         scheduled_at: when it got its ``node``; ``container_at`` is when its runner container started.
         silent_since: since when its node has not responded while the runner seems to run; else None.
+        crashed: how its runner container has failed while the pod stays Running; else None.
+        job_ends_at: when GitHub will have ended the job of a runner that is silent or has crashed; else 0.
     """
 
     namespace: str
@@ -66,6 +74,8 @@ class RunnerPod(NamedTuple):
     container_at: float | None
     exited_at: float | None
     silent_since: float | None
+    crashed: Runner | None
+    job_ends_at: float
 
 
 def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
@@ -82,6 +92,12 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     ran = state.running or exit_state
     node = clean((source.spec.node_name if source.spec else None) or "")
     silent = state.running is not None and decode.node_lost(status)
+    silent_since = _since(status, "Ready", "False") if silent else None
+    stays = status.phase == "Running" and metadata.deletion_timestamp is None and state.running is None
+    crashed = _crashed(source, exit_state, node, now) if stays else None
+    # Each restart overwrites when the container has exited, so the number of restarts has to tell the time.
+    crashed_at = exited_at if crashed and (container.restart_count or 0) < _RESTARTS_UNTIL_JOB_ENDS else None
+    stopped_at = silent_since or crashed_at
     return RunnerPod(
         namespace=intern(metadata.namespace),
         name=clean(metadata.name),
@@ -102,7 +118,9 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         scheduled_at=_since(status, "PodScheduled", "True"),
         container_at=epoch(ran.started_at) if ran else None,
         exited_at=exited_at,
-        silent_since=_since(status, "Ready", "False") if silent else None,
+        silent_since=silent_since,
+        crashed=crashed,
+        job_ends_at=stopped_at + JOB_ENDS_AFTER if stopped_at else 0.0,
     )
 
 
@@ -111,6 +129,14 @@ def _not_running(source: api_types.Pod, state: api_types.State, node: str, now: 
     if state.running is not None and source.status is not None and decode.node_lost(source.status):
         return replace(pending_pod(source, now), reason=DEAD_NODE, message=f"node {node} is not responding")
     return pending_pod(source, now) if state.waiting is not None else None
+
+
+def _crashed(source: api_types.Pod, exit_state: api_types.Terminated | None, node: str, now: float) -> Runner | None:
+    """Return how a runner's container has failed; None if it has not. ARC removes one that has exited with 0."""
+    if exit_state is None or not exit_state.exit_code:
+        return None
+    how = f"{clean(exit_state.reason or 'Error', 80)}, exit code {exit_state.exit_code}"
+    return replace(pending_pod(source, now), reason=DEAD_CONTAINER, message=f"{how}, on node {node}")
 
 
 def _since(status: api_types.PodStatus, kind: str, value: str) -> float | None:

@@ -20,6 +20,14 @@ TRACE = "runner_trace"
 
 MOST_EVENTS = 3
 
+_TAKEN_AWAY = {
+    "Evicted": "its pod was evicted",
+    "ScaleDown": "its pod was evicted",
+    "Preempted": "its pod was preempted",
+}
+"""By their reason, what the Events mean that remove a pod. Karpenter, Cluster Autoscaler and the scheduler all
+give them the type Normal."""
+
 _ASSIGNED = re.compile(r"Successfully assigned \S+ to (\S+)")
 _IMAGE = re.compile(r"[Ii]mage \"([^\"]+)\"")
 
@@ -79,11 +87,12 @@ def _of_event(source: _Event, _: float) -> _Found:
     message = source.message or ""
     node = _ASSIGNED.search(message) if source.reason == "Scheduled" else None
     image = _IMAGE.search(message) if source.reason == "Pulled" and _of_container(source) else None
-    odd = source.type == "Warning"
+    odd = source.type == "Warning" or source.reason in _TAKEN_AWAY
     return _Found(
         clean(source.involved_object.namespace),
         clean(node[1]) if node else "",
         clean(image[1]) if image else "",
+        end=_TAKEN_AWAY.get(source.reason or "", ""),
         warning=clean(f"{source.reason}: {message}") if odd else "",
         at=api_types.epoch(source.last_timestamp) or 0.0,
     )
@@ -118,6 +127,8 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
     warnings = (one.warning for one in sorted(_items(events), key=lambda one: one.at) if one.warning)
     # ARC keeps the EphemeralRunner of a job for minutes after its pod was evicted or deleted.
     podless = "its pod was deleted" if runners.items and pods.items == () else ""
+    # While the pod exists, its runner may still be finishing its job. So its Events only count once it is gone.
+    ends = (*_items(pods), *runners.items, *(_items(events) if pods.items == () else ()))
     return RunnerTrace(
         cluster,
         found[0].namespace,
@@ -125,7 +136,7 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
         exists=bool(runners.items),
         node=next((one.node for one in found if one.node), ""),
         image=next((one.image for one in found if one.image), ""),
-        end=next((one.end for one in (*_items(pods), *runners.items) if one.end), podless),
+        end=next((one.end for one in ends if one.end), podless),
         events=tuple(dict.fromkeys(warnings))[-MOST_EVENTS:],
         job_pod=await job_pod_trouble(reader, found[0].namespace, name) if runners.items else None,
     )

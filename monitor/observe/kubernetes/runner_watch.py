@@ -6,7 +6,7 @@ has the cause, and its EphemeralRunner the job. If that was not seen yet, it is 
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 
 from monitor.model.github import Run
@@ -39,9 +39,6 @@ NOT_WATCHED = "jobs that lose their runner may not be noticed"
 
 MOST_KEPT = 500
 """Most losses that are kept per scale set."""
-
-_JOB_ENDS_AFTER = 600.0
-"""Seconds after which GitHub has ended the job of a runner that it can't reach."""
 
 _FIRST_WAIT = 2.0
 """Seconds that the first poll waits for the list, for commands that poll only once."""
@@ -90,10 +87,10 @@ class _Pods:
         if self._lives is not None:
             self._lives.see_pod(item, deleted=deleted, prompt=prompt)
         self.waiting.pop(key, None)
-        if item.waiting is not None and not deleted:
+        if (item.waiting or item.crashed) and not deleted:
             self.waiting[key] = item
         if item.started and key not in self._counted:
-            if item.cause is not None and key not in self._runs and (run := await self._run_of(item)):
+            if (item.cause or item.crashed) and key not in self._runs and (run := await self._run_of(item)):
                 self._runs[key] = run
             if item.deleting and item.exited_at is None:
                 self._removed.add(key)
@@ -106,6 +103,20 @@ class _Pods:
             self._counted.discard(key)
             self._removed.discard(key)
             self._runs.pop(key, None)
+
+    def missing(self, now: float, working: Collection[str]) -> Iterator[tuple[Key, Runner]]:
+        """Yield the runners that ARC counts as running and that can't take a job; ``now`` is by the cluster's clock.
+
+        Until GitHub ends the job of a dead runner, ARC wants a runner for that job, and no other job lacks one. That
+        takes ten minutes, or longer for the runners in ``working``.
+        """
+        for key, pod in self.waiting.items() if self.watch.version else ():
+            died_in_job = pod.crashed is not None and key in self._runs
+            dead = died_in_job or pod.silent_since is not None
+            if dead and (now < pod.job_ends_at or pod.name in working):
+                continue
+            if (runner := pod.crashed if died_in_job else pod.waiting) is not None:
+                yield key, runner
 
     async def _run_of(self, pod: RunnerPod) -> Run | None:
         """Return the run of a runner's job; None if it has none, or is gone."""
@@ -120,6 +131,9 @@ class RunnerWatch:
     """Watches the runner pods in some namespaces (empty: in all) for as long as polls find runners.
 
     With ``jobs``, which gets the pods too, it always watches: a short job can come and go between two polls.
+
+    Attributes:
+        working: names of the runners on lost nodes whose job GitHub still shows as running.
     """
 
     def __init__(
@@ -129,9 +143,10 @@ class RunnerWatch:
             _Pods(transport, clock, name, jobs.lives_in(name) if jobs else None, self._count)
             for name in namespaces[:MOST_NAMESPACES] or ("",)
         ]
-        self._always = jobs is not None
+        self._jobs = jobs
         self._unwatched = len(namespaces) - MOST_NAMESPACES
         self._ends: dict[Key, RunnerEnds] = {}
+        self.working: Collection[str] = ()
 
     async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], cluster_now: float) -> Recount:
         """Keep the watches running, and count a runner as pending while its container does not run. Never raises."""
@@ -140,18 +155,15 @@ class RunnerWatch:
         self._ends = {key: ends for key, ends in self._ends.items() if ends.losses or key in installed}
         has_runners = any(one.desired or one.running for one in sets)
         for pods in self._namespaces:
-            if (has_runners or self._always) and not pods.watch.pausing:
+            if (has_runners or self._jobs is not None) and not pods.watch.pausing:
                 pods.watch.keep_running()
         if not has_runners:
             return Recount(sets)
         await self._first_lists()
         waiting: dict[Key, list[Runner]] = defaultdict(list)
         for pods in self._namespaces:
-            for key, pod in pods.waiting.items() if pods.watch.version else ():
-                # Until GitHub ends the job on a silent node, ARC wants a runner for it, and no other job lacks one.
-                has_job = pod.silent_since is not None and cluster_now - pod.silent_since < _JOB_ENDS_AFTER
-                if pod.waiting is not None and not has_job:
-                    waiting[owner_key(*key)].append(pod.waiting)
+            for key, runner in pods.missing(cluster_now, self.working):
+                waiting[owner_key(*key)].append(runner)
         if not waiting:
             return Recount(sets, (), self._gaps())
         troubles: list[RunnerTrouble] = []
@@ -161,11 +173,14 @@ class RunnerWatch:
         return Recount(tuple(corrected), tuple(troubles), self._gaps())
 
     def ends(self, now: float) -> tuple[RunnerEnds, ...]:
-        """Return the scale sets that have recently lost a runner; ``now`` is by the cluster's clock."""
+        """Return the scale sets that have recently lost a runner or had a large run; ``now`` is the cluster's time."""
         for key, ends in self._ends.items():
             if ends.losses and now - ends.losses[0].at > KEPT_FOR:
                 self._ends[key] = replace(ends, losses=tuple(loss for loss in ends.losses if now - loss.at <= KEPT_FOR))
-        return tuple(ends for ends in self._ends.values() if ends.losses)
+        reported = {key: ends for key, ends in self._ends.items() if ends.losses}
+        for key, runs in self._jobs.largest_runs().items() if self._jobs else ():
+            reported[key] = replace(reported.get(key) or RunnerEnds(*key), runs=runs)
+        return tuple(reported.values())
 
     async def close(self) -> None:
         """Stop the watches."""

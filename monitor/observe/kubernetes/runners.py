@@ -25,7 +25,7 @@ from monitor.model.kubernetes import (
     RunnerSet,
     RunnerTrouble,
 )
-from monitor.model.losses import DEAD_NODE
+from monitor.model.losses import DEAD_RUNNER
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
 from monitor.observe.kubernetes.failures import Failure
@@ -586,8 +586,8 @@ def not_running(one: RunnerSet, pods: Sequence[Runner], now: float) -> RunnerSet
     if not (count := min(len(pods), one.running)):
         return one
     corrected = replace(one, running=one.running - count, pending=one.pending + count)
-    # A runner on a dead node was created for an earlier job, so its age is no job's queue time.
-    if not (created := [pod.created_at for pod in pods if pod.reason != DEAD_NODE]):
+    # A dead runner was created for an earlier job, so its age is no job's queue time.
+    if not (created := [pod.created_at for pod in pods if pod.reason not in DEAD_RUNNER]):
         return corrected
     return replace(corrected, queued_since=min(one.queued_since or math.inf, *created), counted_at=now)
 

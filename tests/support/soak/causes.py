@@ -28,7 +28,7 @@ CAUSES: Mapping[str, frozenset[str]] = {
     "runners_failing": _NO_RUNNERS,
     "runner_quota": _NO_RUNNERS,
     "runners_slow": _NO_RUNNERS,
-    "runners_evicted": frozenset({"JobsFail"}),
+    "runners_evicted": frozenset({"JobsFail", "RunnersLost"}),
     "nodes_full": _NO_RUNNERS,
     "runners_idle": frozenset({"Unexplained"}),
     "runners_left_over": frozenset({"RunnersOffline"}),
@@ -68,8 +68,8 @@ CAUSES: Mapping[str, frozenset[str]] = {
     "status_unreachable": frozenset(),
     "node_shortage": _NO_RUNNERS,
     "nodes_cordoned": _NO_RUNNERS,
-    "node_lost": frozenset({"ControllerDown", "RunnersOffline"}) | _LEFT_SESSION | _NO_LISTENER,
-    "runner_pods_deleted": frozenset({"JobsFail", "RunnersOffline", "SlotsLost"}),
+    "node_lost": frozenset({"ControllerDown", "RunnersLost", "RunnersOffline"}) | _LEFT_SESSION | _NO_LISTENER,
+    "runner_pods_deleted": frozenset({"JobsFail", "RunnersLost", "RunnersOffline", "SlotsLost"}),
     "job_lists_lag": frozenset(),
 }
 """By fault, the codes that name it, or what it does to a listener, a session or runners."""

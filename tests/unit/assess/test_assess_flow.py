@@ -27,7 +27,6 @@ from support.assess.values import (
 from monitor.model.flow import WINDOW, FlowState, JobCounts, Tally
 from monitor.model.github import JobFeed, QueuedJobs
 from monitor.model.kubernetes import ListenerGauges
-from monitor.model.losses import LossCause, RunnerEnds, RunnerLoss
 from monitor.model.verdict import Health, Reaction, Severity
 
 
@@ -125,32 +124,6 @@ def test_failing_jobs_are_reported_until_few_are_left():
 @pytest.mark.parametrize(("east", "west"), [((1, 1), (1, 1)), ((9, 1), (10, 0)), ((2, 1), (3, 1))])
 def test_occasional_job_failures_are_not_reported(east, west):
     assert of_east(counting(east, west), "JobsFail") is None
-
-
-@pytest.mark.parametrize(
-    ("minutes", "every", "since", "reported"),
-    [
-        ((1, 13, 25), 1, 0, True),
-        ((1, 1, 1, 1, 1, 1), 1, 0, False),
-        ((1, 13), 1, 0, False),
-        ((1, 13, 25), 30, 0, False),
-        ((20, 32, 44), 1, 1, True),
-        ((20, 32, 44), 1, 3, False),
-        ((130, 140, 150), 1, 0, False),
-    ],
-    ids=["every job", "one node", "two", "a small share", "one job since", "several since", "hours ago"],
-)
-def test_scale_set_that_keeps_losing_runners_is_reported(minutes, every, since, reported):
-    """Runners were lost ``minutes`` ago; ``every`` runners ended per loss, and ``since`` more after the last."""
-    losses = tuple(
-        RunnerLoss(f"runner-{number}", START - 60 * ago, LossCause.EVICTED, "acme/web", number, number * every)
-        for number, ago in enumerate(reversed(minutes), 1)
-    )
-    own = scale_set("east", "linux")
-    ends = RunnerEnds(own.namespace, own.name, losses[-1].ordinal + since, losses)
-    seen = Daemon(fleet(), {}).walk(snapshot(START, replace(cluster_obs("east", START), runner_ends=(ends,))))
-    found = [finding for finding in seen.findings if finding.code == "JobsFail"]
-    assert [(one.reaction, "(evicted: 3)" in one.sentence) for one in found] == [(Reaction.ALERT, True)] * reported
 
 
 def test_mostly_failing_jobs_are_a_ticket_without_another_cluster_to_compare():

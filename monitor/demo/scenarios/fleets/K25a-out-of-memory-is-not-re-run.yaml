@@ -11,6 +11,6 @@ timeline:
 lasts: 14m
 expect:
   found:
-    - {code: JobsFail, subject: linux@eu-west, within: 6m}
+    - {code: RunnersLost, subject: linux@eu-west, within: 3m}
 never: {switch: true, write: true}
 sources: [ARC#4618]
