@@ -11,6 +11,7 @@ from support.docs.pages import DOCS, blocks
 from support.guides.steps import select
 from support.guides.terminal import monitored
 from support.redaction.receiver import receiver
+from support.wording.failover import about_failover
 
 from monitor.cli.options import Exit
 from monitor.sim.server import held_port, write_files
@@ -84,6 +85,20 @@ def test_getting_started(guide, fleet, monkeypatch):
     with daemon(guide, monkeypatch):
         _, forecast = guide.run().values()
     assert "RegionDark" in forecast
+    assert fleet.proxy.writes == []
+
+
+def test_one_cluster(guide, fleet, monkeypatch):
+    guide.program("gh", "exit 1")
+    with receiver() as received:
+        guide.names = {"YOUR_CONTEXT": HOME, "WEBHOOK_URL": f"{received.url}/services/T0"}
+        printed = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK)
+        assert b"Test message" in received.bodies["slack"]
+        with daemon(guide, monkeypatch):
+            printed |= guide.run(exits={"arc-monitor explain": {Exit.OK, Exit.UNHEALTHY}})
+    [init] = select("docs/one-cluster.md", starts="arc-monitor config init")
+    assert init.output in printed[init.text]
+    assert about_failover("\n".join(printed.values())) == []
     assert fleet.proxy.writes == []
 
 

@@ -77,6 +77,7 @@ _RUN = {
     "test_install_with_pip": [
         *select("docs/getting-started.md", starts=("python3 -m venv", "pip install")),
         *select("README.md", starts="pip install"),
+        *select("docs/one-cluster.md", "Install"),
     ],
     "test_install_on_a_machine": select("docs/deploy.md", "On a machine"),
     "test_build_and_run_the_image": select("docs/deploy.md", starts="docker "),
@@ -87,6 +88,7 @@ _RUN = {
         "README.md", "A 409, or a job that stays queued", "Where waiting and money go", "One cluster", "Two regions"
     ),
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
+    "test_one_cluster": [step for step in steps("docs/one-cluster.md") if step.section != "Install"],
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
     "test_notifications": select("docs/notifications.md"),
     "test_scenarios": select("docs/development/scenarios.md"),
