@@ -163,7 +163,7 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
 
 async def _send_test(settings: "Settings") -> "Sequence[Row]":
     from monitor.daemon.components import REAL
-    from monitor.onboard.check.notifications import send_test_messages
+    from monitor.onboard.check_receivers import send_test_messages
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
 

@@ -90,7 +90,7 @@ class Arc:
         self.objects = Installation(version, namespace, metrics=True, excluded_prefixes=excluded_prefixes)
         self.texts = ListenerTexts(version, f"{github.url.rsplit('/', 1)[0]}/api/v3")
         self.scale_sets: dict[tuple[str, str], RunnerScaleSet] = {}
-        self.controller = ControllerProcess(self)
+        self.controller = ControllerProcess(cluster, timeline, lambda: self.objects)
         self.controller_down = False
         self.powered_off = False
         self.runners_stuck = ""

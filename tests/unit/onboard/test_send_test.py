@@ -15,7 +15,7 @@ from monitor.model.settings import (
     WebhookAccess,
 )
 from monitor.model.verdict import Severity
-from monitor.onboard.check.notifications import send_test_messages
+from monitor.onboard.check_receivers import send_test_messages
 
 pytestmark = pytest.mark.anyio
 SECRET = "planted0secret"
