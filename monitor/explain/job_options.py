@@ -108,9 +108,7 @@ def _prospect(
 
     limit = installed.scale_set.max_runners
     stuck = main_trouble(trouble for trouble in installed.troubles if not is_temporary(trouble, limits, now))
-    if failure := _failure(installed):
-        # A finding about the runners has their cause in its sentence, among numbers that a job's owner does not need.
-        failure = cause(stuck) if stuck and short_cause(stuck) in failure else failure
+    if failure := _failure(installed, stuck):
         return result(Condition.FAILED, failure, stuck if installed.listens is not False else None)
     if stuck:
         starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
@@ -132,12 +130,15 @@ def _prospect(
     return result(Condition.REQUESTED, f"{count(missing, 'runner')} requested, none created")
 
 
-def _failure(installed: InstalledScaleSet) -> str:
+def _failure(installed: InstalledScaleSet, stuck: RunnerTrouble | None) -> str:
     """Return why a scale set starts no runner at all; empty if only its pods can show that."""
     if installed.silent:
         return "the cluster is unreachable"
     if installed.scale_set.max_runners == 0:
         return "maxRunners is 0"
+    # That finding counts jobs, which a job's owner does not need, and may be older than the pods' reason.
+    if installed.fault and installed.fault.code == "RunnersPending" and stuck:
+        return cause(stuck)
     if installed.fault:
         return installed.fault.sentence.rstrip(".")
     if installed.listens is False:

@@ -244,6 +244,10 @@ CASES = {
         {"sets": [scale_set(fault=Fault("ControllerDown", "The controller is down.", ("kubectl x",)))]},
         ("blocked", True, "can't run jobs. Cause: The controller is down", "kubectl x"),
     ),
+    "a fault whose cause the pods show only now": (
+        {"sets": [scale_set(fault=Fault("RunnersPending", "9 jobs are queued."), troubles=trouble("Unschedulable"))]},
+        ("blocked", True, "can't run jobs. Cause: pods can't be scheduled", "describe pod"),
+    ),
     "a healthy cluster, at first": (
         {"sets": [scale_set(listens=False), scale_set("west")]},
         ("queued", False, "waiting for a runner from linux in cluster west", ""),
