@@ -40,12 +40,16 @@ def demo(
     scenario: Annotated[
         str, typer.Option("--scenario", metavar="FILE|ID", help="Run this scenario instead of the default demo.")
     ] = "",
+    one_cluster: Annotated[
+        bool, typer.Option("--one-cluster", help="Show an ordinary day with one cluster instead of a failover.")
+    ] = False,
     report: Annotated[bool, typer.Option("--report", help="Print the incident report at the end.")] = False,
     listed: Annotated[bool, typer.Option("--list", help="List the available scenarios and exit.")] = False,
 ) -> None:
     """Demonstrate a failover on simulated clusters.
 
-    The demo shows a session conflict, a region outage, failover, recovery and failback.
+    The demo shows a session conflict, a region outage, failover, recovery and failback. With --one-cluster, it shows a
+    broken commit, evicted runners, why a job is queued, and the weekly report.
 
     With --scenario, it runs a single failure scenario instead, and only exits with code 0 if all of the scenario's
     expectations were met.
@@ -54,11 +58,13 @@ def demo(
 
     if scenario and (serve or report):
         raise UsageError("--serve and --report can't be combined with --scenario")
+    if one_cluster and (scenario or report):
+        raise UsageError("--scenario and --report can't be combined with --one-cluster")
     if listed:
         chosen = {"serve": serve, "speed": speed != SPEED, "port": port, "scenario": scenario, "report": report}
-        warn_ignored("--list doesn't run a scenario", **chosen)
+        warn_ignored("--list doesn't run a scenario", **chosen, one_cluster=one_cluster)
         show_scenarios()
         return
     need_unix("demo")
-    seen = play(speed=speed, serve=serve, port=port, scenario=scenario, report=report)
+    seen = play(speed=speed, serve=serve, port=port, scenario=scenario, report=report, day=one_cluster)
     raise typer.Exit(Exit.OK if seen else Exit.ERROR)

@@ -17,6 +17,7 @@ import msgspec
 
 from monitor.config import parse
 from monitor.demo.deliveries import receiver
+from monitor.demo.past_weeks import OBJECTIVE, Installation, store_past_weeks
 from monitor.demo.scenario.schema import WEBHOOK_DELAY, WEBHOOK_SECRET_FILE, FleetPart, laid_over, world_arguments
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.fleet import Policy, Thresholds, Timing
@@ -25,10 +26,13 @@ from monitor.sim.server import HOST, Places, WorldFiles, held_port, organization
 from monitor.sim.webhooks import Webhooks
 from monitor.sim.world import World
 from monitor.status.schema import StatusDocument, decode
+from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 from monitor.system.http import HttpClient
 
 POOLS = ("linux", "gpu")
 REPOSITORIES = ("web", "api", "worker")
+RUNNER_HOUR_PRICE = 0.25
 # Real sockets respond in real time, so the following durations are not divided.
 LATE = 2.0
 """Seconds by which a cycle may be late before the daemon's verdict is ``blind`` (no data)."""
@@ -129,6 +133,7 @@ class Stage:
     Attributes:
         world: the simulated world; the story starts and clears its faults.
         config: path of the daemon's configuration, for commands.
+        organization: address of the simulated organization at GitHub.
         url: of the daemon's status page, without a trailing slash.
         log: path of the daemon's log.
         second: a second daemon on the same store, if a scenario starts one.
@@ -138,6 +143,7 @@ class Stage:
 
     world: World
     config: Path
+    organization: str
     url: str
     log: Path
     http: HttpClient
@@ -219,10 +225,13 @@ def _refuse_taken(port: int) -> None:
 
 
 @asynccontextmanager
-async def set_stage(speed: float, port: int, fleet: FleetPart | None = None) -> AsyncIterator[Stage]:
+async def set_stage(
+    speed: float, port: int, fleet: FleetPart | None = None, *, history: bool = False
+) -> AsyncIterator[Stage]:
     """Serve a world and start the daemon on it; both stop at the end of the block.
 
-    Without ``fleet``, use the story's: two regions with one cluster each, two pools.
+    Without ``fleet``, use the story's: two regions with one cluster each, two pools. With ``history``, the store
+    begins with two weeks of made-up jobs.
 
     Raises:
         Permanent: the configuration is invalid, or another program uses the port.
@@ -248,10 +257,13 @@ async def set_stage(speed: float, port: int, fleet: FleetPart | None = None) -> 
             text = configuration(world, places, files, web_port, speed, fleet)
             if fleet and fleet.webhooks:
                 text = _with_webhooks(text, world, folder)
+            if history:
+                text = await _with_history(text, world, places)
             parse(text, str(config))
             config.write_text(text, encoding="utf-8")
             url, log = f"http://127.0.0.1:{web_port}", folder / "daemon.log"
-            stage = Stage(world, config, url, log, HttpClient(url, timeout=5.0), await _daemon(config, log, world))
+            daemon = await _daemon(config, log, world)
+            stage = Stage(world, config, places.github, url, log, HttpClient(url, timeout=5.0), daemon)
             try:
                 yield stage
             finally:
@@ -267,6 +279,21 @@ def _with_webhooks(text: str, world: World, folder: Path) -> str:
     (folder / WEBHOOK_SECRET_FILE).write_text(secret, encoding="utf-8")
     document["webhook"]["listen"] = f"{HOST}:{port}"
     Webhooks(world.github, receiver(port, world.github.organization, secret), delay=WEBHOOK_DELAY)
+    return json.dumps(document, indent=2)
+
+
+async def _with_history(text: str, world: World, places: Places) -> str:
+    """Store made-up jobs of the first cluster, and return the configuration that fits them."""
+    document = json.loads(text)
+    # Past jobs took real minutes, so the objective is not divided by the speed.
+    document["defaults"] |= {"objective_within": _seconds(OBJECTIVE), "runner_hour_price": RUNNER_HOUR_PRICE}
+    region, (cluster, *_) = next(iter(world.regions.items()))
+    installation = Installation(places.github, cluster, region, FleetPart().max_runners)
+    store = SqliteStore.open(document["store"]["sqlite"], SystemClock())
+    try:
+        await store_past_weeks(store, installation, time.time())
+    finally:
+        await store.close()
     return json.dumps(document, indent=2)
 
 

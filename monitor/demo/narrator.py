@@ -82,6 +82,13 @@ class Narrator:
             await asyncio.sleep(POLL_EVERY)
         raise NotSeen(f"timed out after {within:.0f}s waiting for this step: {what}\n{_snapshot(status)}")
 
+    async def command(self, *arguments: str) -> str:
+        """Run an ``arc-monitor`` command, print it with its output, and return the output."""
+        self.change(f"$ arc-monitor {' '.join(arguments)}")
+        _, printed = await self._stage.command(*arguments)
+        self._console.print(f"\n{printed}\n", markup=False, soft_wrap=True)
+        return printed
+
     async def now(self) -> StatusDocument:
         """Return the daemon's current status."""
         return await self.until("the daemon is responding", lambda status: status, quiet=True)

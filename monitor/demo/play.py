@@ -9,7 +9,7 @@ from rich.console import Console
 
 from monitor.assess.checks import FENCE
 from monitor.decide.wording import step_label
-from monitor.demo import scenario_player
+from monitor.demo import one_cluster, scenario_player
 from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import WIDTH, Narrator, NotSeen, findings, found, pool, serving, switch
 from monitor.demo.scenario import Scenario, named
@@ -228,7 +228,7 @@ def show_scenarios() -> None:
     _console().print(scenario_player.listing())
 
 
-def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bool = False) -> bool:
+def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bool = False, day: bool = False) -> bool:
     """Play the story or a scenario, and return whether every step was seen.
 
     Args:
@@ -237,6 +237,7 @@ def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bo
         port: of the status page; 0 for a free one.
         scenario: id or file of a scenario; empty for the story.
         report: print the incident report of the failover at the end.
+        day: play an ordinary day with one cluster instead of the story.
 
     Raises:
         BadScenario: the scenario does not exist or is invalid.
@@ -245,14 +246,21 @@ def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bo
     chosen = named(scenario) if scenario else None
     ended_by = [signal.SIGINT]
     try:
-        return asyncio.run(_play(speed, chosen, ended_by, serve=serve, port=port, report=report))
+        return asyncio.run(_play(speed, chosen, ended_by, serve=serve, port=port, report=report, day=day))
     except (KeyboardInterrupt, asyncio.CancelledError):
         _console().print(f"\nDemo interrupted by {ended_by[-1].name}.")
         raise SystemExit(128 + ended_by[-1]) from None
 
 
 async def _play(
-    speed: float, scenario: Scenario | None, ended_by: list[signal.Signals], *, serve: bool, port: int, report: bool
+    speed: float,
+    scenario: Scenario | None,
+    ended_by: list[signal.Signals],
+    *,
+    serve: bool,
+    port: int,
+    report: bool,
+    day: bool,
 ) -> bool:
     """Play the story or scenario; a signal that ends it is appended to ``ended_by``."""
     playing = asyncio.current_task()
@@ -269,11 +277,14 @@ async def _play(
     console.print(f"[dim]All times are the demo's own. In production, each takes {speed:g} times as long.[/]")
     if scenario is not None:
         return await _scenario(scenario, console, speed, port)
-    async with set_stage(speed, port) as stage:
+    async with set_stage(speed, port, one_cluster.FLEET if day else None, history=serve or day) as stage:
         narrator = Narrator(stage, console)
         try:
-            failover = await play_story(stage, narrator)
-            await _report(stage, narrator, console, failover, whole=report)
+            if day:
+                await one_cluster.play_day(stage, narrator)
+            else:
+                failover = await play_story(stage, narrator)
+                await _report(stage, narrator, console, failover, whole=report)
         except NotSeen as error:
             console.print("\n[bold red]The demo failed.[/]")
             if stage.busy:
@@ -286,6 +297,7 @@ async def _play(
         console.print(f"\n[bold green]Demo complete.[/] All {len(narrator.seen)} steps passed.")
         if serve:
             console.print(f"The status page is still running at {stage.url}/ (press Ctrl+C to stop).")
+            console.print("Its usage and capacity include two weeks of made-up jobs.")
             with suppress(asyncio.CancelledError):  # the normal end, by a signal
                 await _forever()
     return True

@@ -16,7 +16,7 @@ PLAY = import_module("monitor.demo.play")
 
 
 @asynccontextmanager
-async def stage(*_: object) -> AsyncIterator[SimpleNamespace]:
+async def stage(*_: object, **__: object) -> AsyncIterator[SimpleNamespace]:
     yield SimpleNamespace(url="http://127.0.0.1:1")
 
 
