@@ -1,9 +1,7 @@
-"""Upgrade from each released commit and roll back to it, with real processes, an open overflow and an owed re-run."""
+"""Upgrade from each released commit and roll back to it, with an open overflow, an owed re-run and a job log."""
 
-import io
 import json
 import subprocess
-import tarfile
 from contextlib import ExitStack
 
 import pytest
@@ -49,6 +47,10 @@ class Installation:
     def switches(self):
         return {switch["id"] for switch in self.document()["switches"]}
 
+    def logged_jobs(self):
+        """Return the runners of the jobs in the stored job log."""
+        return {job["runner"] for job in self.site.get("/api/v1/jobs?limit=1000").json()["jobs"]}
+
     def cancelled_runs(self):
         """Return the runs whose newest attempt was cancelled."""
 
@@ -79,8 +81,8 @@ def release(request, tmp_path):
     done = subprocess.run(["git", "archive", request.param], cwd=ROOT, capture_output=True, check=False)
     if done.returncode:
         pytest.skip(f"commit {request.param} is not in this clone; fetch the whole history")
-    with tarfile.open(fileobj=io.BytesIO(done.stdout)) as archive:
-        archive.extractall(tmp_path / "release", filter="data")
+    (tmp_path / "release").mkdir()
+    subprocess.run(["tar", "-x"], input=done.stdout, cwd=tmp_path / "release", check=True)
     return request.param, tmp_path / "release"
 
 
@@ -113,6 +115,7 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
     if commit in WITH_OVERFLOW:
         installation.ask("switchover", "linux", "--end-overflow")
     assert installation.served.serving() == {AWAY}
+    poll(installation.logged_jobs, installation.site.diagnostics)  # the log begins in a store that had none
     installation.stop()
 
 
@@ -122,6 +125,7 @@ def test_rollback_keeps_the_gates_and_the_next_upgrade_finishes_the_rerun(releas
     with installation.served.rule("POST .*rerun", 502):
         installation.have_an_outage(rescue=True, overflow=True)
         switches = installation.switches()
+        jobs = poll(installation.logged_jobs, installation.site.diagnostics)
         installation.stop()
     installation.start(checkout)
     began = installation.document()["at"]
@@ -134,4 +138,5 @@ def test_rollback_keeps_the_gates_and_the_next_upgrade_finishes_the_rerun(releas
     installation.start(ROOT)
     poll(lambda: not installation.cancelled_runs(), installation.site.diagnostics)
     assert installation.served.serving() == {HOME, AWAY}
+    assert installation.logged_jobs() >= jobs
     installation.stop()
