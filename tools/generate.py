@@ -279,7 +279,8 @@ def files() -> dict[str, str]:
         "docs/findings.md": findings_page(),
         "docs/development/scenarios.md": scenarios_page(),
         "docs/runbooks/README.md": index_page(),
-        "docs/response.md": response_page(),
+        "docs/response.md": _with_table("docs/response.md", "states", states_table()),
+        "docs/development/responses.md": _with_table("docs/development/responses.md", "responses", response.markdown()),
         "docs/development/phases.md": f"{NOTICE}{PHASES_HEAD}{markdown()}\n",
         "docs/reference/simulator.md": NOTICE + simulator_page(),
         "docs/reference/configuration.md": NOTICE + configuration_page(),
@@ -295,14 +296,16 @@ def files() -> dict[str, str]:
     return generated | {f"docs/runbooks/{rule.runbook}.md": runbook(rule) for rule in RULES}
 
 
-def response_page() -> str:
-    """Return the page on overflow and failover, with the tables of service states and responses."""
-    states = "\n".join(("| state | meaning |", "|---|---|", *(f"| {one} | {text} |" for one, text in STATES.items())))
-    page = _read("docs/response.md") or ""
-    for name, table in (("states", states), ("responses", response.markdown())):
-        head, _, rest = page.partition(f"<!-- {name} -->\n")
-        page = f"{head}<!-- {name} -->\n{table}\n<!-- /{name} -->{rest.partition(f'<!-- /{name} -->')[2]}"
-    return page
+def states_table() -> str:
+    """Return the table of service states."""
+    return "\n".join(("| state | meaning |", "|---|---|", *(f"| {state} | {text} |" for state, text in STATES.items())))
+
+
+def _with_table(path: str, name: str, table: str) -> str:
+    """Return a hand-written page with a new table between the comments that have this name."""
+    begin, end = f"<!-- {name} -->\n", f"<!-- /{name} -->"
+    head, _, rest = (_read(path) or "").partition(begin)
+    return f"{head}{begin}{table}\n{end}{rest.partition(end)[2]}"
 
 
 def prometheus_rule() -> str:

@@ -34,7 +34,7 @@ def test_every_metric_is_documented() -> None:
 
 
 def test_generated_files_are_marked_for_git():
-    paths = sorted(generate.files().keys() - {"docs/response.md"})  # only its tables are generated
+    paths = sorted(generate.files().keys() - {"docs/response.md", "docs/development/responses.md"})  # one table each
     command = ["git", "check-attr", "linguist-generated", "--", *paths]
     done = subprocess.run(command, cwd=generate.ROOT, capture_output=True, text=True, check=False)
     if done.returncode:
