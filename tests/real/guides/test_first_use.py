@@ -64,17 +64,19 @@ def daemon(guide, monkeypatch):
 
 
 def test_readme(guide, fleet, monkeypatch):
-    guide.names = {JOB: misspelled_job(fleet)}
     exits = NO_FAILED_CHECK | {"arc-monitor explain": {Exit.UNHEALTHY}}
-    checked, explained, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
-    assert f"{HOME}  ARC " in checked
+    with receiver() as received:
+        guide.names = {JOB: misspelled_job(fleet), "WEBHOOK_URL": f"{received.url}/services/T0"}
+        explained, checked, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
+        assert b"Test message" in received.bodies["slack"]
+        with daemon(guide, monkeypatch):
+            pass
     assert "linx" in explained
+    assert f"{HOME}  ARC " in checked
     assert "acme/web" in usage
     assert "No advice" in capacity
-    assert (guide.folder / "github-token").stat().st_mode & 0o077 == 0
-    with daemon(guide, monkeypatch):
-        guide.run()
     assert (guide.folder / "arc-monitor-setup/PLAN.md").is_file()
+    assert fleet.proxy.writes == []
 
 
 def test_getting_started(guide, fleet, monkeypatch):

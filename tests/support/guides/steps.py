@@ -55,7 +55,7 @@ def select(page: str, *sections: str, starts: str | tuple[str, ...] = "") -> lis
 
 ELSEWHERE = [
     (".ci/run", "\nmake test\n", 1, select("README.md", starts="make test ")),
-    (".ci/run", "\nmake demo\n", 1, select("README.md", starts="arc-monitor demo ")),
+    (".ci/run", "\nmake demo DEMO=--one-cluster\nmake demo\n", 2, select("README.md", starts="arc-monitor demo ")),
     (
         "tests/real/integration/test_chart.py",
         '"test", RELEASE, "--logs"',
@@ -84,9 +84,7 @@ _RUN = {
     "test_eks_access_entry": select("docs/credentials.md", starts="aws "),
     "test_verify_a_release": select("docs/release.md", "Verify a release"),
     "test_shell_completion": select("docs/getting-started.md", "Install", starts=("source ", "arc-monitor ")),
-    "test_readme": select(
-        "README.md", "A 409, or a job that stays queued", "Where waiting and money go", "One cluster", "Two regions"
-    ),
+    "test_readme": [step for step in steps("README.md") if step.section],
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
     "test_one_cluster": [step for step in steps("docs/one-cluster.md") if step.section != "Install"],
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
