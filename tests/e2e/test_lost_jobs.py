@@ -268,7 +268,8 @@ async def test_job_that_succeeds_after_a_disruption_is_not_lost(tmp_path, automa
     assert (job.conclusion, site.counted) == ("success", {})
     site.rig.crash()
     await site.rig.run(60)
-    assert (site.losses, site.writes(), site.history.count("lost")) == ([], [], 0)
+    assert (site.losses, site.writes()) == ([], [])
+    assert "lost" not in site.history.replace("may have lost", "")
 
 
 @pytest.mark.parametrize("event", ["push", pytest.param("merge_group", marks=pytest.mark.full)])

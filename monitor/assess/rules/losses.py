@@ -86,6 +86,9 @@ def _runners_lost(view: View) -> Iterator[Finding]:
     """Report every job that has recently lost its runner. The cause is certain, so no share is too small."""
     for member in view.members:
         recent = [loss for loss in losses_of(view, member) if view.now - loss.at <= REPORTED_FOR]
+        # A job can finish within an eviction's grace period. The daemon asks GitHub about that before it counts a loss.
+        if view.snapshot.observer.lost_jobs is not None:
+            recent = [loss for loss in recent if loss.counted_at is not None or loss.job_may_run]
         if not recent:
             continue
         certain = [loss for loss in recent if not loss.job_may_run]

@@ -24,7 +24,8 @@ def decoded(state, disruption="", *, phase="Running", reason=None):
             kube_objects.container_status("runner", "runner", state),
         ],
     }
-    pod = {"metadata": {"name": "linux-runner-a", "namespace": "runners"}, "status": status}
+    metadata = {"name": "linux-runner-a", "namespace": "runners", "creationTimestamp": "2027-01-15T08:00:00Z"}
+    pod = {"metadata": metadata, "status": status}
     return RUNNER_PODS.of_object(
         msgspec.json.encode(kube_objects.disrupted(pod, disruption, AT) if disruption else pod), AT
     )
