@@ -98,16 +98,18 @@ def false_screens(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     """Yield the outputs of ``status`` and ``explain``, and the reports, that differ from the page."""
     incidents = {incident.id: incident for incident in said.incidents}
     for screen in said.screens:
-        # While a switch runs, several cycles can have the same time. The first of them is the one that is rendered.
-        one = next((one for one in said.statements if one.at == screen.at), said.statements[-1])
-        if screen.command == STATUS:
-            yield from _false_status(screen, one)
-        elif screen.command == EXPLAIN:
-            yield from _false_explanation(screen, one, happened)
+        if screen.command in {STATUS, EXPLAIN}:
+            # While a switch runs, several cycles can have the same time. The screen shows one of them.
+            cycles = [one for one in said.statements if one.at == screen.at]
+            yield from min((list(_false_screen(screen, one, happened)) for one in cycles), key=len)
         elif screen.command == REPORT and screen.subject in incidents:
             incident = incidents[screen.subject]
             if not _tells(screen.text, incident) or incident.impact.sentence not in _flat(screen.text):
                 yield Case("report differs from the page", screen.at, f"{incident.title}; {screen.text[:100]}")
+
+
+def _false_screen(screen: Screen, one: Statement, happened: ActualEvents) -> Iterator[Case]:
+    return _false_status(screen, one) if screen.command == STATUS else _false_explanation(screen, one, happened)
 
 
 def _false_status(screen: Screen, one: Statement) -> Iterator[Case]:
