@@ -217,43 +217,57 @@ def respond(view: View) -> Mapping[str, Response]:
 
 
 def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> Response | None:
-    flow, state, pool = view.flows[member.name], view.service[member.name], member.pool
-    others = [one for one in members if one is not member]
-    working = [one for one in others if member.expected and _works(view, one)]
-    better = _started_since(working, flow.since)
+    """Look up a member's row of the table, and apply its pool's settings."""
+    others = [other for other in members if other is not member]
+    working = [other for other in others if member.expected and _works(view, other)]
+    stopped_at = view.flows[member.name].since
+    better = _started_since(working, stopped_at)
+    outlook = _outlook(view, member, others, outperformed=bool(better))
+    row = row_for(view.service[member.name], outlook)
+    if row is None:
+        return None
+    relief = _relief(view, member, row, working)
+    # While another member keeps up, new jobs start there, and only those that are assigned already wait.
+    shedding_is_enough = row.shed and not relief.failover and outlook.covered
+    urgency = Severity.TICKET if shedding_is_enough and row.urgency is Severity.PAGE else row.urgency
+    return Response(relief, urgency, _job_start(better[0], stopped_at or 0.0) if better else None)
+
+
+def _outlook(view: View, member: MemberView, others: Sequence[MemberView], *, outperformed: bool) -> Outlook:
+    """Return the table's input for a member."""
     feed = member.github.observation.feed if member.github and member.github.observation else None
-    causes = (one for one in view.of(member) if one.reaction.switches and one.health is Health.FAILED)
-    harms = {cause.subject.kind for cause in causes if cause.impact}
-    outlook = Outlook(
-        flow,
+    # The flow can't show that a whole cluster is gone, or that jobs start and then fail. The rules find both.
+    causes = (finding for finding in view.of(member) if finding.reaction.switches and finding.health is Health.FAILED)
+    failed_subjects = {cause.subject.kind for cause in causes if cause.impact}
+    return Outlook(
+        view.flows[member.name],
         member.learned,
-        outperformed=bool(better),
-        covered=any(one.gate is GateState.OPEN and view.service[one.name] in KEEPS_UP for one in others),
-        spare=any(not one.expected and not one.disabled and one.member.eligible for one in others),
+        outperformed=outperformed,
+        covered=any(other.gate is GateState.OPEN and view.service[other.name] in KEEPS_UP for other in others),
+        spare=any(not other.expected and not other.disabled and other.member.eligible for other in others),
         blind=feed is None or not feed.whole,
-        lost=SubjectKind.CLUSTER in harms,
-        failing=SubjectKind.MEMBER in harms,
-        rescues=pool.policy.rescues,
+        lost=SubjectKind.CLUSTER in failed_subjects,
+        failing=SubjectKind.MEMBER in failed_subjects,
+        rescues=member.pool.policy.rescues,
         unreachable=member.cluster.silent,
         works_unseen=works_unseen(view, member),
     )
-    if (row := row_for(state, outlook)) is None:
-        return None
-    failover = row.failover is Failover.YES or (row.failover is Failover.WITHOUT_OVERFLOW and not pool.overflows)
+
+
+def _relief(view: View, member: MemberView, row: Row, working: Sequence[MemberView]) -> Relief:
+    """Return the actions of a row that the pool's settings allow, with the evidence from its ``working`` members."""
+    flow, pool = view.flows[member.name], member.pool
+    stopped = view.service[member.name] in {Service.STALLED, Service.DOWN}
     # A slow member still starts jobs, so it has been behind since its oldest job was queued.
-    since = flow.since if state in {Service.STALLED, Service.DOWN} else member.at - flow.waited
-    relief = Relief(
+    since = flow.since if stopped else member.at - flow.waited
+    return Relief(
         overflow=pool.overflows and row.overflow is not None and pool.policy.overflow in {row.overflow, _ON_LOAD},
         shed=pool.overflows and row.shed,
         reason=describe(view, member),
-        failover=failover,
-        outperformed_by=tuple(one.member.cluster for one in _started_since(working, since)),
-        passed_over=tuple(one.member.cluster for one in working if _passed_over(view, member, one, since)),
+        failover=row.failover is Failover.YES or (row.failover is Failover.WITHOUT_OVERFLOW and not pool.overflows),
+        outperformed_by=tuple(other.member.cluster for other in _started_since(working, since)),
+        passed_over=tuple(other.member.cluster for other in working if _passed_over(view, member, other, since)),
     )
-    # While another member keeps up, new jobs start there, and only those that are assigned already wait.
-    covered = row.shed and not failover and outlook.covered
-    urgency = Severity.TICKET if covered and row.urgency is Severity.PAGE else row.urgency
-    return Response(relief, urgency, _job_start(better[0], flow.since or 0.0) if better else None)
 
 
 def _works(view: View, member: MemberView) -> bool:

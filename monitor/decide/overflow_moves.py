@@ -10,7 +10,7 @@ from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.member_name import member_name
-from monitor.model.switch import Access, Outcome, StepAction, SwitchKind
+from monitor.model.switch import Access, Outcome, PoolState, StepAction, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health
 
@@ -67,7 +67,7 @@ def unready_behind(
     """
     gate = opening.gate
     for member in fleet.sharing(gate):
-        state, verdict = situation.pools.get(member.pool), assessment.member(member.name)
+        state = situation.pools.get(member.pool)
         if state is None or member.name not in assessment.readiness:
             return not_ready(member.name, "")
         if state.disabled(fleet.pools[member.pool], member.cluster):
@@ -76,14 +76,24 @@ def unready_behind(
         loses_nothing = lost_either_way(state, assessment) or takes_no_jobs(member.name, assessment)
         if member != opening and (loses_nothing or (starved and reopens)):
             continue
-        if checks := objections(member.name, assessment, state, reopens=reopens):
-            return not_ready(member.name, checks[0].text)
-        if failure := {verdict.seen} & {Health.FAILED} if reopens else {verdict.seen, verdict.health} - ABLE:
-            return health_of(member.name, min(failure))
-        if (service := assessment.flows.get(member.name, UNKNOWN_FLOW).service) in FAILING and verdict.seen in ABLE:
-            return f"{member.name} is {service}."
+        if reason := _why_unready(member.name, assessment, state, reopens=reopens):
+            return reason
     unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
     return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.healthy), "")
+
+
+def _why_unready(name: str, assessment: Assessment, state: PoolState, *, reopens: bool) -> str:
+    """Return why a member must not get jobs; empty if it may. ``reopens`` means that the daemon has closed it."""
+    if checks := objections(name, assessment, state, reopens=reopens):
+        return not_ready(name, checks[0].text)
+    verdict = assessment.member(name)
+    # The confirmed health stays failed for a while after a repair, so only the newest reading prevents a reopening.
+    if Health.FAILED in ({verdict.seen} if reopens else {verdict.seen, verdict.health}):
+        return health_of(name, Health.FAILED)
+    if not reopens and Health.BLIND in {verdict.seen, verdict.health}:
+        return health_of(name, Health.BLIND)
+    service = assessment.flows.get(name, UNKNOWN_FLOW).service
+    return f"{name} is {service}." if service in FAILING and verdict.seen in ABLE else ""
 
 
 def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation) -> Move:
