@@ -88,6 +88,7 @@ class StrandingEvidence:
             kept_up=max(filter(None, kept_up), default=None),
             assigned_at=record.assigned_at if record else None,
             demand=self._demand(member),
+            opened_at=self._opened_at(member),
         )
 
     def alternative(self, member: Member, *, has_labels: bool = True, overtaken: float | None = None) -> Alternative:
