@@ -24,6 +24,7 @@ from monitor.model.records import (
     IncidentState,
     JobIncident,
     PoolJobs,
+    UnfinishedJob,
     add_known,
 )
 from monitor.model.service import Service
@@ -200,7 +201,7 @@ class IncidentTracker:
     ) -> Impact:
         """Return the impact after another cycle; ``cut_off`` counts the jobs that lack their runner now."""
         now, seen = status.at, self._seen[incident.id]
-        before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
+        before, waiting = incident.impact, [job for harm in harms for job in _affected(harm.jobs, now)]
         # A delayed job that starts later than this was queued after the incident's end.
         pools = incident.open_pools if harms or now - incident.affected_at <= DELAYED_AFTER else ()
         samples = (step.samples[name] for name in pools if name in step.samples)
@@ -233,6 +234,13 @@ class IncidentTracker:
             self._closed = (*self._closed[1 - MOST_KEPT :], incident)
         else:
             self._current[incident.id] = incident
+
+
+def _affected(jobs: PoolJobs, now: float) -> Iterator[UnfinishedJob]:
+    """Yield a pool's waiting jobs, without those that are just passing through the queue of a working cluster."""
+    for job in jobs.waiting:
+        if job.member in jobs.held_up or now - job.since > DELAYED_AFTER:
+            yield job
 
 
 def _quiet_step(state: IncidentState, pools: Sequence[str], status: Status) -> str:

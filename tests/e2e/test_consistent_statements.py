@@ -108,6 +108,10 @@ async def test_stranded_jobs_page_until_the_offered_command_has_re_run_them(tmp_
     [alert] = (one for one in alerts_of(status, {}, status.at) if one.labels["alertname"] == JOBS_STRANDED)
     assert (alert.severity, page.resolved_at > status.at) == ("page", True)
 
+    # New jobs start on the standby within seconds, so they are no part of the incident.
+    titles = {headline(await rig.run(5)).title for _ in range(24)}
+    assert all("stranded" in title for title in titles), titles
+
     await rig.store.submit(Request("r-1", Verb.STRANDED, "ann", rig.clock.now(), HOME, {"rescue": "true"}))
     status = await rig.run(3 * MINUTE)
     assert (status.records.of("linux").stranded, page.resolved_at <= status.at) == ([], True)
