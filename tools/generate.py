@@ -146,8 +146,9 @@ With `alertmanager.incidents: true`, arc-monitor also pushes one `ArcMonitorInci
 fault. It has an `incident` label, and the severity and text of the most urgent alert. A change of severity resolves the
 alert and starts a new one. The example configuration inhibits the individual alerts while it is firing.
 
-The example's inhibition rules also apply to [Slack, PagerDuty and webhooks](notifications.md). If jobs have been queued
-for 9 minutes, an operator can help and no other alert pages, these receivers get `ArcMonitorIncident`.
+The example's inhibition rules also apply to [Slack, PagerDuty and webhooks](notifications.md). If queued jobs need an
+operator and no other alert pages within two minutes, these receivers get `ArcMonitorIncident`. Alertmanager gets
+`ArcMonitorJobsWait` as a page, with an `incident` label.
 
 ## How the alerts are tested
 

@@ -305,6 +305,11 @@ class JobIncident:
         """Whether its jobs are held up, or have not been seen to start again."""
         return self.state in {IncidentState.ONGOING, IncidentState.UNKNOWN}
 
+    @property
+    def is_urgent(self) -> bool:
+        """Whether its jobs are held up now, and need a person."""
+        return self.state is IncidentState.ONGOING and self.severity is Severity.PAGE
+
 
 @dataclass(frozen=True, slots=True)
 class Chore:

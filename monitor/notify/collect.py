@@ -61,6 +61,9 @@ REMEMBERED = 3600.0
 
 DAILY = 86_400.0
 
+STAND_IN_AFTER = 105.0
+"""Seconds for which an urgent incident waits for a more specific alert. That for stranded jobs takes 100."""
+
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
 
@@ -260,12 +263,10 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
-    """Return a page for each incident whose jobs have been queued for too long, in case none of its alerts pages."""
-    if status.assessment.observer.health is Health.BLIND:
-        return []  # the no-data alert pages by itself and inhibits all others
+    """Return a page for each incident whose queued jobs need a person, in case none of its alerts pages."""
     alerts = []
-    urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
-    for incident in (one for one in urgent if one.impact.longest_wait >= LATE or _only_full(one, status)):
+    for incident in (one for one in status.records.incidents if one.is_urgent and one.impact.queued):
+        overdue = incident.impact.longest_wait >= LATE or _only_full(incident, status)
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
         annotations = {
             "summary": lead(incident),
@@ -273,7 +274,9 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
             "runbook_url": runbook_url("jobs-wait"),
             "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
         }
-        alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at, restates=True), page_url))
+        settles = 0.0 if overdue else STAND_IN_AFTER
+        alert = Alert({**labels, **own}, annotations, incident.started_at, settles=settles, restates=True)
+        alerts.append(_at_page(alert, page_url))
     return alerts
 
 

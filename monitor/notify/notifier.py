@@ -31,7 +31,7 @@ from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.notify.slack import Slack
 from monitor.notify.threads import Threads, merged, still_urgent, with_incidents
 from monitor.notify.wording import with_records
-from monitor.records.alert_names import LOUDNESS
+from monitor.records.alert_names import JOBS_WAIT, LOUDNESS
 from monitor.status.actions import Links
 
 
@@ -85,7 +85,9 @@ class Ledger:
             # A changed start would look like a new alert, so the first one is kept.
             active = self._active[key] = alert if alert.since == known.since else replace(alert, since=known.since)
             was = known.severity if known.severity is not alert.severity else None
-            if was is not None or now - self._sent_at[key] >= self._resend:
+            # Alertmanager may not have delivered it yet, and then does so with the incident's text.
+            joined_incident = bool(alert.incident) and not known.incident
+            if was is not None or joined_incident or now - self._sent_at[key] >= self._resend:
                 self._sent_at[key] = now
                 updates.append(AlertUpdate(active, now, again=True, was=was))
         for key, alert in before.items():
@@ -256,6 +258,7 @@ class Notifications:
         self._ledger = Ledger(RESEND)
         self._merges = settings.alertmanager.incidents
         self._merged = Ledger(RESEND)
+        self._jobs_wait = Ledger(RESEND)
         self._peers = peers(settings, http)
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, identity_of)
@@ -307,9 +310,29 @@ class Notifications:
             updates = self._merged.update(merged(self._direct_ledger.active.values(), self._labels), status.at)
         else:
             self._merged = Ledger(RESEND)
+            updates = (*updates, *self._jobs_wait.update(self._missing_pages(status), status.at))
         updates = self._linked(with_records(updates, status))
         for peer in self._peers:
             peer.push(updates, sends=sends)
+
+    def _missing_pages(self, status: Status) -> list[Alert]:
+        """Return a page for each urgent incident of which Alertmanager would deliver none.
+
+        It is not named ``ArcMonitorIncident``, because that would inhibit the pages of other incidents.
+        """
+        needed = with_incidents(stand_ins(status, self._labels, self._grafana_url, self._page_url), status)
+        if not needed:
+            return []
+        paged = {
+            alert.incident for alert in unexplained(self._ledger.active.values()) if alert.severity is Severity.PAGE
+        }
+        # Once sent, it stays. Otherwise it would page again whenever another alert ends.
+        paged -= {alert.incident for alert in self._jobs_wait.active.values()}
+        return [
+            replace(alert, labels={**alert.labels, "alertname": JOBS_WAIT}, lingers=RESEND)
+            for alert in needed
+            if alert.incident not in paged
+        ]
 
     async def _push_directly(self, updates: tuple[AlertUpdate, ...], status: Status, *, sends: bool) -> None:
         """Queue updates for the other receivers, with what an earlier process did not send."""

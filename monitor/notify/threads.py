@@ -17,7 +17,7 @@ from monitor.model.switch import incident_id
 from monitor.model.verdict import Severity, SubjectKind
 from monitor.notify.alert import Alert, Key, Thread, fault_of, identity_of, summary_of, urgency
 from monitor.notify.chores import of_chore
-from monitor.records.alert_names import INCIDENT
+from monitor.records.alert_names import INCIDENT, OBSERVER_BLIND
 from monitor.records.overview import open_incidents
 
 
@@ -42,7 +42,15 @@ def _with_incident(alert: Alert, incident: JobIncident, page_url: str) -> Alert:
     link = {"incident": f"{page_url.rstrip('/')}/incidents/{incident.id}"} if page_url else {}
     same_step = bool(alert.step) and alert.step == incident.next_step
     restates = alert.restates or same_step or _is_cause(alert, incident)
-    return replace(alert, incident=incident.id, restates=restates, annotations={**alert.annotations, **link})
+    # The incident has already waited to see whether a person is needed.
+    confirmed = incident.is_urgent and alert.severity is Severity.PAGE and _is_cause(alert, incident)
+    return replace(
+        alert,
+        incident=incident.id,
+        restates=restates,
+        settles=0.0 if confirmed else alert.settles,
+        annotations={**alert.annotations, **link},
+    )
 
 
 def _is_cause(alert: Alert, incident: JobIncident) -> bool:
@@ -87,6 +95,7 @@ class _Places:
         self._open = {incident.id for incident in incidents}
         self._by_pool = {name: incident.id for incident in incidents for name in incident.open_pools}
         self._at_github = next((incident.id for incident in incidents if not incident.clusters), "")
+        self._with_queue = next((incident.id for incident in incidents if incident.impact.queued), "")
         pools = status.fleet.pools
         standbys = {
             member.cluster: incident.id
@@ -104,6 +113,9 @@ class _Places:
             return next(filter(None, map(self._by_pool.get, pools)), "")
         if "pool" in labels:
             return self._by_pool.get(labels["pool"], "")
+        # That alert inhibits all others, so it must report what GitHub still shows of the jobs.
+        if labels["alertname"] == OBSERVER_BLIND:
+            return self._with_queue
         if labels.get("kind") == SubjectKind.GITHUB:
             return self._at_github
         return self._by_cluster.get(labels.get("cluster", ""), "")

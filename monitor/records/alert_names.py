@@ -85,6 +85,7 @@ JOBS_STRANDED = "ArcMonitorJobsStranded"
 STANDBY_NOT_READY = "ArcMonitorStandbyNotReady"
 GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
+JOBS_WAIT = "ArcMonitorJobsWait"
 """Stands for an incident without an alert, and for all of them with ``alertmanager.incidents``. No rule has it."""
 
 OF_FINDINGS = {
@@ -182,6 +183,9 @@ def severity_of(finding: Finding, status: Status) -> Severity:
     A fault is only a ticket while arc-monitor moves the jobs; before it is confirmed, also if people can repair it in
     place, or if arc-monitor is about to move them. A switch that is blocked or does not end well has a page of its own.
     """
+    # Its alert inhibits all others, so it has to page in their place.
+    if alert_of_finding(finding.code) == OBSERVER_BLIND and any(one.is_urgent for one in status.records.incidents):
+        return Severity.PAGE
     if _stops_a_pool_without_failover(finding, status):
         return finding.severity
     if finding.severity is Severity.PAGE and moved_to(finding, status.running):

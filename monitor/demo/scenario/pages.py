@@ -41,6 +41,7 @@ class Pager:
     def __init__(self) -> None:
         self.sent: list[Page] = []
         self._ledger = Ledger(math.inf)
+        self._stand_ins = Ledger(math.inf)
         self._threads = Threads()
         self._alerts: list[Alert] = []
         self._open: set[Key] = set()
@@ -49,7 +50,8 @@ class Pager:
         """Return the pages that this cycle sends."""
         alerts = with_incidents(alerts_of(status, {}, now), status)
         self._ledger.update(alerts, now)
-        active, spare = self._ledger.active.values(), with_incidents(stand_ins(status, {}), status)
+        self._stand_ins.update(with_incidents(stand_ins(status, {}), status), now)
+        active, spare = self._ledger.active.values(), [*self._stand_ins.active.values()]
         paged = {alert.incident for alert in self._alerts if alert.severity is Severity.PAGE}
         self._alerts = self._threads.attach(unexplained(active, alerts), self._alerts, (), spare, status)
         self._open &= {identity_of(alert.key) for alert in (*active, *self._alerts)}
