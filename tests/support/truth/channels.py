@@ -22,9 +22,12 @@ from support.truth.said import (
 
 from monitor.records.schema import IncidentDoc
 
-_COUNT = re.compile(r"\b(\d[\d,]*) (?:[\w-]+ )?jobs? (is |are |was |were )?(queued|stranded|lost)\b")
+_COUNT = re.compile(r"\b(\d[\d,]*)(?: of \d[\d,]*)? (?:[\w-]+ )?jobs? (is |are |was |were )?(queued|stranded|lost)\b")
 _QUOTED = re.compile(r"(\bReason\b\s*|\| \d\d:\d\d:\d\dZ \|).*")
 """The reason for a switch, and a row of a timeline, quote what was recorded at that time."""
+
+_STARTING = 30.0
+"""Seconds before its start in which a job already has a runner."""
 
 _BLAMES_GITHUB = re.compile(r"GitHub is (having problems|degraded|down)")
 
@@ -80,10 +83,11 @@ def incomplete_pages(said: Reported, _: ActualEvents) -> Iterator[Case]:
         if not paging or paging[-1][0] - paging[0][0] < LAG:
             continue
         began, first = paging[0]
-        early = [incident for at, incident in shown if abs(at - began) <= LAG]
+        # An alert can page before its incident has become urgent.
+        early = [incident for at, incident in shown if at <= began + LAG]
         for channel in (SLACK, PAGERDUTY, ALERTMANAGER):
             urgent = (message for message in said.messages if message.channel == channel and message.urgent)
-            texts = [message.text for message in urgent if began - LAG <= message.at <= began + LAG]
+            texts = [message.text for message in urgent if shown[0][0] - LAG <= message.at <= began + LAG]
             if not any(_tells(text, incident) for text in texts for incident in early):
                 yield Case(f"incident not told to {channel}", began, f"{first.title}; {first.code}; sent {texts}"[:400])
 
@@ -122,9 +126,8 @@ def _false_explanation(screen: Screen, one: Statement, happened: ActualEvents) -
     row = next(row for row in one.overview.pools if row.name == screen.subject)
     first_line = screen.text.splitlines()[0]
     # A pool at its own limit has no fault. It is enough that the text calls it full.
-    late = (
-        row.state != "full" and sum(job.pool == row.name for job in happened.waiting(screen.at, LATE + LAG)) >= SEVERAL
-    )
+    late_jobs = (job for job in happened.waiting(screen.at, LATE + LAG) if job.left_queue_at > screen.at + _STARTING)
+    late = row.state != "full" and sum(job.pool == row.name for job in late_jobs) >= SEVERAL
     if screen.healthy and (row.state in {"stalled", "down"} or late):
         yield Case("explain finds no problem", screen.at, f"{row.name} is {row.state}; {first_line}")
     if row.state != "unknown" and row.state not in first_line:

@@ -14,49 +14,34 @@ class Defect(NamedTuple):
 
 DEFECTS = (
     Defect(
-        "A few lost jobs are in the job log, but the headline stays 'All healthy'.",
-        {"K12", "K25", "K25b", "K26"},
-        ("healthy despite losses",),
-    ),
-    Defect(
-        "An incident is urgent on the page about five minutes before its page is sent.",
-        {"K1b", "K12", "K25a", "K26", "K28"},
-        ("incident not told",),
-    ),
-    Defect(
-        "The failures of one broken repository are an incident of the cluster, and count as lost jobs.",
+        "The failures of one broken repository are an incident of the cluster for a moment.",
         {"K8"},
-        ("wrong cause", "too high"),
+        ("wrong cause",),
     ),
     Defect(
-        "While no cluster can be read, the pager is told that, and not the incident's count and cause.",
-        {"F5a", "P12", "P13"},
-        ("incident not told", "no page from Alertmanager"),
-    ),
-    Defect(
-        "A failover that waits for approval pages, although another open cluster starts all jobs on time.",
-        {"J1"},
+        "A cluster that is down pages, although another open cluster starts all jobs on time.",
+        {"B1b", "J1", "K1b"},
         ("needless page", "needless alarm"),
     ),
     Defect(
-        "An unreachable cluster pages, although its standby is open and no job is delayed.",
-        {"K1b"},
-        ("needless page",),
+        "A restart of the daemon begins the wait for a page again.",
+        {"F13"},
+        ("incident not told",),
     ),
     Defect(
-        "An alert that is delivered just before its incident opens lacks the incident's title.",
-        {"K11"},
-        ("incident not told to alertmanager",),
+        "During an outage, a minute without the cluster's API replaces the incident's cause with 'Cluster is down'.",
+        {"E5b"},
+        ("wrong cause",),
     ),
     Defect(
-        "Jobs that GitHub lists are not all counted while their cluster shows no cause.",
-        {"D1c", "E5c"},
-        ("too low",),
+        "Some jobs that GitHub lists are not counted, while their cluster shows no cause or all clusters have failed.",
+        {"D1c", "E5c", "P25", "P28", "W10"},
+        ("too low: queued", "too low: jobs delayed", "too low: job-minutes"),
     ),
     Defect(
-        "The report of a resolved incident with an unknown cause still says that its jobs are queued.",
-        {"E5c"},
-        ("too high in report: queued",),
+        "Jobs that were lost with a region are not counted if GitHub ends them before any failover.",
+        {"P27", "W2"},
+        ("too low: lost",),
     ),
     Defect(
         "Jobs that wait for their own pod in a closed cluster leave the count of queued jobs before they time out.",
