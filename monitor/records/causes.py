@@ -1,6 +1,6 @@
 """Name the cause of a pool's waiting or failing jobs."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from monitor.assess import RULES
@@ -21,6 +21,9 @@ PAST_AFTER = 60.0
 
 _CATCHES_UP_FOR = 300.0
 """Seconds after a cause was last seen in which a scale set that starts jobs slowly is taken to be catching up."""
+
+_RESTART_TAKES = 90.0
+"""Seconds for which a second problem must last to replace a known cause. An upgrade restarts ARC's pods for less."""
 
 _CODES = [rule.code for rule in RULES]
 SYMPTOMS = frozenset({"", *_CODES[_CODES.index("Unexplained") :]})
@@ -99,18 +102,27 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
         return seen
     if finding.code in SYMPTOMS:
         return known
+    if Trait.SYMPTOM not in finding.traits:
+        return seen if status.at - (finding.since or 0.0) >= _RESTART_TAKES else known
     stalled = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).service is Service.STALLED
     lasts = status.at - (known.seen_at or 0.0) > (PAST_AFTER if stalled else _CATCHES_UP_FOR)
-    return seen if lasts or Trait.SYMPTOM not in finding.traits else known
+    return seen if lasts else known
 
 
-def _cause(status: Status, pool: Pool, members: Iterable[Member]) -> Finding | None:
+def _wait_for_capacity(status: Status, members: Iterable[Member]) -> bool:
+    """Return whether the jobs have reached their cluster, and wait there for a busy runner, a node or an image."""
+    flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
+    return any(flow.service is Service.FULL or (flow.backlog and flow.backlog.progressing) for flow in flows)
+
+
+def _cause(status: Status, pool: Pool, members: Sequence[Member]) -> Finding | None:
     assessment = status.assessment
     of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
     verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
     findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
     own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
     github = assessment.github(pool.connection)
-    if github.health is Health.FAILED and github.finding and (own is None or not own.reaction.switches):
+    explained = own is not None and (own.reaction.switches or _wait_for_capacity(status, members))
+    if github.health is Health.FAILED and github.finding and not explained:
         return github.finding if github.finding.code == "GitHubUnwell" else own
     return own

@@ -27,6 +27,9 @@ def with_present_cause(
         status: of this cycle.
     """
     verdicts = [status.assessment.member(member.name) for member in members]
+    # A problem that begins after the jobs have started, such as a restart of the controller, did not delay them.
+    if not incident.cause_remains:
+        verdicts = [verdict for verdict in verdicts if not _failed_after(verdict, incident.affected_at)]
     finding = _present_finding(incident.cause, verdicts)
     broken = finding is not None or any(verdict.seen is Health.FAILED for verdict in verdicts)
     # Neither missing data nor one good reading shows that a cause is gone.
@@ -41,6 +44,10 @@ def with_present_cause(
         return replace(incident, cause_remains=False)
     cause = newer_cause(incident.cause, finding, status)
     return replace(incident, cause_remains=True, cause=cause, next_step=rerun_step(lost) or step)
+
+
+def _failed_after(verdict: Verdict, time: float) -> bool:
+    return verdict.seen is Health.FAILED and verdict.seen_since > time
 
 
 def with_confirmed_cause(incident: JobIncident, members: Sequence[Member], status: Status) -> JobIncident:

@@ -17,6 +17,7 @@ from monitor.notify.collect import alerts_of
 from monitor.records.alert_names import JOBS_STRANDED
 from monitor.records.overview import overview
 from monitor.reports.timeline import is_verdict
+from monitor.sim.nodes import NodesPart
 from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
@@ -176,3 +177,26 @@ async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: P
     status = await rig.run(5 * MINUTE)
     assert status.pools["linux"].fence(HOME).reimposed_at
     assert [wait for wait in rig.log.waits(rig.pools) if wait.until > status.at and status.at - wait.since > 60] == []
+
+
+@pytest.mark.parametrize(
+    ("fault", "arguments", "minute", "seconds"),
+    [
+        pytest.param("controller_down", {"cluster": HOME}, 6, 45, id="controller restarts during the wait"),
+        pytest.param("controller_down", {"cluster": HOME}, 11, 45, id="controller restarts afterwards"),
+        pytest.param("github_slow", {"seconds": 30.0}, 5.5, 120, id="GitHub is slow"),
+    ],
+)
+async def test_cold_start_stays_the_cause_despite_a_passing_problem(tmp_path, fault, arguments, minute, seconds):
+    fleet = {"regions": {"eu": [HOME]}, "nodes": {"all": NodesPart()}, "policy": {"mode": "observe"}}
+    rig = await settled(tmp_path, jobs_every="0s", **fleet)
+    rig.world.faults.start("image_pull_slow", cluster=HOME, seconds=8 * MINUTE)
+    rig.world.faults.during(fault, minute * MINUTE, minute * MINUTE + seconds, **arguments)
+    rig.world.faults.start("burst", label="linux", jobs=8, lasts=30)
+    causes = set()
+
+    def note(status):
+        causes.update((incident.cause.code, incident.cause_remains) for incident in status.records.incidents)
+
+    await rig.run((minute + 2.5) * MINUTE, watch=note)
+    assert causes == {("RunnersPending", False)}
