@@ -37,7 +37,8 @@ def silence(said: Reported, happened: ActualEvents) -> Iterator[Case]:
 
 
 def _only_cold(at: float, happened: ActualEvents) -> bool:
-    active = {fault.name for fault in happened.faults_in(at - LATE, at)}
+    # A restart during an upgrade is over before anyone could help.
+    active = {fault.name for fault in happened.faults_in(at - LATE, at) if fault.until - fault.since > LAG}
     return bool(active & faults.COLD_START) and not active & faults.STOPS_JOBS
 
 
