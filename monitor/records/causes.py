@@ -62,7 +62,7 @@ def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
     """Return the jobs of a pool that are held up, with their cause."""
     by_name = {member.name: member for member in pool.members}
     members = tuple(by_name[name] for name in jobs.held_up)
-    finding = _cause(status, pool, members)
+    finding = _cause(status, pool, members, jobs.waiting[0].since if jobs.waiting else status.at)
     began = finding.since if finding is not None and finding.since is not None else status.at
     failing = finding is not None and finding.code == JOBS_FAIL
     since = jobs.waiting[0].since if jobs.waiting and not failing else min(began, status.at)
@@ -109,17 +109,25 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     return seen if lasts else known
 
 
+def _may_be_restart(finding: Finding, queued_since: float, now: float) -> bool:
+    """Return whether a failure is still brief, and began long after the jobs that it would explain were queued."""
+    began = finding.since or 0.0
+    is_failure = finding.health is Health.FAILED and Trait.SYMPTOM not in finding.traits
+    return is_failure and now - began < _RESTART_TAKES < began - queued_since
+
+
 def _wait_for_capacity(status: Status, members: Iterable[Member]) -> bool:
     """Return whether the jobs have reached their cluster, and wait there for a busy runner, a node or an image."""
     flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
     return any(flow.service is Service.FULL or (flow.backlog and flow.backlog.progressing) for flow in flows)
 
 
-def _cause(status: Status, pool: Pool, members: Sequence[Member]) -> Finding | None:
+def _cause(status: Status, pool: Pool, members: Sequence[Member], queued_since: float) -> Finding | None:
     assessment = status.assessment
     of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
     verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
     findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
+    findings = [finding for finding in findings if not _may_be_restart(finding, queued_since, status.at)]
     own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
     github = assessment.github(pool.connection)
     explained = own is not None and (own.reaction.switches or _wait_for_capacity(status, members))

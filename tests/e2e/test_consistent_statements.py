@@ -182,6 +182,7 @@ async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: P
 @pytest.mark.parametrize(
     ("fault", "arguments", "minute", "seconds"),
     [
+        pytest.param("controller_down", {"cluster": HOME}, 4.75, 45, id="controller restarts as the incident opens"),
         pytest.param("controller_down", {"cluster": HOME}, 6, 45, id="controller restarts during the wait"),
         pytest.param("controller_down", {"cluster": HOME}, 11, 45, id="controller restarts afterwards"),
         pytest.param("github_slow", {"seconds": 30.0}, 5.5, 120, id="GitHub is slow"),
