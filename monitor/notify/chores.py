@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 
 from monitor.model.status import Status
+from monitor.model.text import inline
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert
 from monitor.records.alert_names import OTHER, is_chore
@@ -38,9 +39,14 @@ class ChoreTickets:
                 others.append(alert)
         listed = {chore.code: chore for chore in status.records.checklist}
         for code, alert in first.items():
-            summary = chore_doc(listed[code]).summary if code in listed else alert.annotations["summary"]
+            chore = listed.get(code)
             own = {"alertname": OTHER, CHECKLIST: code, "code": code, "severity": alert.severity}
-            ticket = Alert({**self._labels, **own}, {**alert.annotations, "summary": summary}, alert.since)
-            self._tickets[code] = ticket
+            self._tickets[code] = Alert(
+                {**self._labels, **own},
+                {**alert.annotations, "summary": chore_doc(chore).summary if chore else alert.annotations["summary"]},
+                alert.since,
+                brief=(inline(chore.detail),) if chore else alert.brief,
+                step=chore.next_step if chore else "",
+            )
         self._tickets = {code: ticket for code, ticket in self._tickets.items() if code in listed or code in first}
         return [*others, *self._tickets.values()]

@@ -70,7 +70,8 @@ async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_reso
     await rig.run(8 * MINUTE)
     [chore] = [text for text in rig.slack if "Standby is untested" in text]
     assert "/incidents/" not in chore
-    assert [text for text in rig.slack if "Resolved: GitHub" in text]
+    assert "`arc-monitor drill " in chore
+    assert [text for text in rig.slack if "Resolved: " in text and "GitHub is degraded" in text]
     history = await rig.store.history(limit=1000)
     [began] = (one for one in history if one.what == IncidentEvent.BEGAN)
     assert "GitHub" in began.sentence
