@@ -19,8 +19,8 @@ DEFECTS = (
         ("wrong cause",),
     ),
     Defect(
-        "A cluster that is down pages, although another open cluster starts all jobs on time.",
-        {"B1b", "J1", "K1b"},
+        "A cluster that is down or unreachable pages, although another open cluster starts all jobs on time.",
+        {"B1b", "J1", "K1b", "1:67", "2:28"},
         ("needless page", "needless alarm"),
     ),
     Defect(
@@ -40,7 +40,7 @@ DEFECTS = (
     ),
     Defect(
         "Jobs that were lost with a region are not counted if GitHub ends them before any failover.",
-        {"P27", "W2"},
+        {"P27", "W2", "1:67"},
         ("too low: lost",),
     ),
     Defect(
@@ -49,8 +49,8 @@ DEFECTS = (
         ("too low: queued",),
     ),
     Defect(
-        "The cause of a closed scale set counts its runners on a dead node as queued jobs.",
-        {"K15"},
+        "The state of a closed scale set counts the runners that ARC still asks for as queued jobs.",
+        {"K15", "8817:264"},
         ("too high in explain: queued",),
     ),
 )
