@@ -125,7 +125,7 @@ def standing(tmp_path: Path, status: Status | None = None) -> Stage:
 
     here = tmp_path / "config.yaml"
     daemon = SimpleNamespace(returncode=None)
-    return Stage(cast(Any, None), here, "", here, cast(Any, SimpleNamespace(request=request)), cast(Any, daemon))
+    return Stage(cast(Any, None), here, "", "", here, cast(Any, SimpleNamespace(request=request)), cast(Any, daemon))
 
 
 @pytest.mark.anyio

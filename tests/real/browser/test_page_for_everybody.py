@@ -110,7 +110,7 @@ def test_axe_reports_a_planted_violation(browser: Browser, fleet: Shown) -> None
 def test_first_screen_shows_all_five_problems_worst_first(browser: Browser, fleet: Shown) -> None:
     page = fleet.open(browser, viewport=SIZES["desktop"])
     causes = [cause.sentence for cause in (fleets.PENDING, fleets.DOWN, fleets.LISTENER, fleets.FAILING)]
-    expect(page.locator(".incident-row .cause")).to_have_text(causes)
+    expect(page.locator(".incident-row .row-text > p:nth-child(2)")).to_have_text(causes)
     for text in (*causes, fleets.DENIED):
         expect(page.get_by_text(text)).to_be_in_viewport(ratio=1)
     expect(page.locator(".pools tbody tr")).to_have_count(60)

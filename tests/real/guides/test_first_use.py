@@ -37,10 +37,15 @@ def misspelled_job(served):
     return f"{served.world.github.url}/web/actions/runs/{job.run_id}/job/{job.id}"
 
 
+def is_known(pool):
+    """Return whether a pool's clusters have been read. Without a token, its open gates stay unknown."""
+    return pool["open"] or all(member["verdict"]["health"] == "healthy" for member in pool["members"])
+
+
 def has_pool(address):
     with suppress(httpx.TransportError):
         response = httpx.get(f"http://{address}/api/v1/status", timeout=TIMEOUT, verify=PLAIN, trust_env=False)
-        return response.is_success and all(pool["open"] for pool in response.json()["pools"])
+        return response.is_success and all(map(is_known, response.json()["pools"]))
     return False
 
 
