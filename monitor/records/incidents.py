@@ -239,7 +239,7 @@ class IncidentTracker:
 def _affected(jobs: PoolJobs, now: float) -> Iterator[UnfinishedJob]:
     """Yield a pool's waiting jobs, without those that are just passing through the queue of a working cluster."""
     for job in jobs.waiting:
-        if job.member in jobs.held_up or now - job.since > DELAYED_AFTER:
+        if jobs.service in BEHIND or job.member in jobs.held_up or now - job.since > DELAYED_AFTER:
             yield job
 
 
