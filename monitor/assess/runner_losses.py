@@ -98,6 +98,16 @@ def mostly_lost(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
     return () if first is None else tuple(losses[first:])
 
 
+def often_lost(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
+    """Return the losses of the last ``WINDOW`` seconds if they are over a third of the jobs since the first of them."""
+    ends = member.memory.ends
+    losses = [loss for loss in _current(view, member) if view.now - loss.at <= WINDOW]
+    if ends is None or len(losses) < SEVERAL:
+        return ()
+    ended = ends.total - losses[0].ordinal + 1
+    return tuple(losses) if 3 * len(losses) > ended else ()
+
+
 def _are_most(lost: int, ended: int, seconds: float, *, planned: bool) -> bool:
     """Return whether ``lost`` of the ``ended`` jobs of a period show that most jobs keep being lost."""
     likely_share = at_least(lost, ended)
