@@ -109,7 +109,8 @@ def test_axe_reports_a_planted_violation(browser: Browser, fleet: Shown) -> None
 @pytest.mark.parametrize("fleet", ["large"], indirect=True)
 def test_first_screen_shows_all_five_problems_worst_first(browser: Browser, fleet: Shown) -> None:
     page = fleet.open(browser, viewport=SIZES["desktop"])
-    causes = [cause.sentence for cause in (fleets.PENDING, fleets.DOWN, fleets.LISTENER, fleets.FAILING)]
+    causes = [cause.sentence for cause in (fleets.PENDING, fleets.DOWN, fleets.LISTENER)]
+    causes.append(f"{fleets.FAILING.title}.")  # its sentence would count only one of the incident's pools
     expect(page.locator(".incident-row .row-text > p:nth-child(2)")).to_have_text(causes)
     for text in (*causes, fleets.DENIED):
         expect(page.get_by_text(text)).to_be_in_viewport(ratio=1)
