@@ -1,6 +1,6 @@
 """Name the cause of a pool's waiting or failing jobs."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from monitor.assess import RULES
@@ -23,7 +23,7 @@ _CATCHES_UP_FOR = 300.0
 """Seconds after a cause was last seen in which a scale set that starts jobs slowly is taken to be catching up."""
 
 _RESTART_TAKES = 90.0
-"""Seconds for which a second problem must last to replace a known cause. An upgrade restarts ARC's pods for less."""
+"""Seconds for which a second problem must last to replace a known cause, so that a restart of ARC's pods doesn't."""
 
 _CODES = [rule.code for rule in RULES]
 SYMPTOMS = frozenset({"", *_CODES[_CODES.index("Unexplained") :]})
@@ -62,7 +62,7 @@ def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
     """Return the jobs of a pool that are held up, with their cause."""
     by_name = {member.name: member for member in pool.members}
     members = tuple(by_name[name] for name in jobs.held_up)
-    finding = _cause(status, pool, members, jobs.waiting[0].since if jobs.waiting else status.at)
+    finding = _cause(status, pool, members, jobs)
     began = finding.since if finding is not None and finding.since is not None else status.at
     failing = finding is not None and finding.code == JOBS_FAIL
     since = jobs.waiting[0].since if jobs.waiting and not failing else min(began, status.at)
@@ -116,21 +116,24 @@ def _may_be_restart(finding: Finding, queued_since: float, now: float) -> bool:
     return is_failure and now - began < _RESTART_TAKES < began - queued_since
 
 
-def _wait_for_capacity(status: Status, members: Iterable[Member]) -> bool:
-    """Return whether the jobs have reached their cluster, and wait there for a busy runner, a node or an image."""
-    flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
-    return any(flow.service is Service.FULL or (flow.backlog and flow.backlog.progressing) for flow in flows)
+def waits_for_capacity(status: Status, jobs: PoolJobs) -> bool:
+    """Return whether a pool's jobs have reached their clusters, and only wait for a busy runner or a cold start."""
+    if jobs.service == Service.FULL:
+        return True
+    flows = [status.assessment.flows[name] for name in jobs.held_up]
+    return bool(flows) and all(flow.backlog is not None and flow.backlog.progressing for flow in flows)
 
 
-def _cause(status: Status, pool: Pool, members: Sequence[Member], queued_since: float) -> Finding | None:
+def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs) -> Finding | None:
     assessment = status.assessment
+    queued_since = jobs.waiting[0].since if jobs.waiting else status.at
     of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
     verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
     findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
     findings = [finding for finding in findings if not _may_be_restart(finding, queued_since, status.at)]
     own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
     github = assessment.github(pool.connection)
-    explained = own is not None and (own.reaction.switches or _wait_for_capacity(status, members))
+    explained = own is not None and (own.reaction.switches or waits_for_capacity(status, jobs))
     if github.health is Health.FAILED and github.finding and not explained:
         return github.finding if github.finding.code == "GitHubUnwell" else own
     return own

@@ -6,13 +6,12 @@ from monitor.decide.manual import joint_remedy
 from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.model.fleet import Mode
 from monitor.model.records import UnfinishedJob
-from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
 from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Decision, Health, Severity
 from monitor.records.alert_names import NOT_NEEDED, severity_of
-from monitor.records.causes import Harm
+from monitor.records.causes import Harm, waits_for_capacity
 from monitor.records.wording import kind_name, opening_step
 
 SEVERAL = 3
@@ -26,16 +25,10 @@ def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
     """Return whether jobs wait or fail, and an operator can help, which excludes a GitHub outage."""
     ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
     stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
-    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in ours if not _catches_up(status, harm))
+    # Jobs that wait for capacity will start by themselves, so they are worth a ticket.
+    stuck = (harm for harm in ours if not waits_for_capacity(status, harm.jobs))
+    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in stuck)
     return max(stranded, late) >= SEVERAL or any(_blocked_or_broken(status, harm) for harm in ours)
-
-
-def _catches_up(status: Status, harm: Harm) -> bool:
-    """Return whether a pool's jobs only wait for a busy runner or for a cold start, which is worth a ticket."""
-    if harm.jobs.service == Service.FULL:
-        return True
-    flows = [status.assessment.flows[member.name] for member in harm.members]
-    return bool(flows) and all(flow.backlog is not None and flow.backlog.progressing for flow in flows)
 
 
 def _blocked_or_broken(status: Status, harm: Harm) -> bool:
