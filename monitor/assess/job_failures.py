@@ -17,8 +17,8 @@ _FAILED_WITHIN = 600.0
 def independent_failures(view: View, member: MemberView, window: float) -> int:
     """Return how many failures of the last ``window`` seconds neither a broken commit nor a lost runner can explain.
 
-    Which runs have failed is not known, so the largest ones are assumed to, and each counts once. Of 20 failures
-    beside runs of 12 and 4 jobs, that leaves 20 - 11 - 3 = 6.
+    Listeners don't report a failed job's run, so the largest runs are assumed to have failed, and each counts once.
+    Of 20 failures beside runs of 12 and 4 jobs, that leaves 20 - 11 - 3 = 6.
     """
     # The failures that an earlier process counted are restored, but the sizes of their runs are not.
     jobs = ended(member, view.now, min(window, view.now - view.snapshot.observer.started_at))

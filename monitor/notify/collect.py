@@ -62,7 +62,10 @@ REMEMBERED = 3600.0
 DAILY = 86_400.0
 
 STAND_IN_AFTER = 105.0
-"""Seconds for which an urgent incident waits for a more specific alert. That for stranded jobs takes 100."""
+"""Seconds for which an urgent incident waits for a more specific alert.
+
+By default, the alert for stranded jobs is sent 100 seconds after their incident has become urgent, and so comes first.
+"""
 
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""

@@ -85,7 +85,7 @@ class Ledger:
             # A changed start would look like a new alert, so the first one is kept.
             active = self._active[key] = alert if alert.since == known.since else replace(alert, since=known.since)
             was = known.severity if known.severity is not alert.severity else None
-            # Alertmanager may not have delivered it yet, and then does so with the incident's text.
+            # Send it again with its incident's text, in case Alertmanager has not delivered it yet.
             joined_incident = bool(alert.incident) and not known.incident
             if was is not None or joined_incident or now - self._sent_at[key] >= self._resend:
                 self._sent_at[key] = now

@@ -1,4 +1,4 @@
-"""Send a message to each receiver that shows whether it works, and that pages nobody.
+"""Send a message to each receiver that shows whether it works, without paging.
 
 PagerDuty gets a change event, for which it never notifies
 (https://developer.pagerduty.com/docs/events-api-v2/send-change-events). A webhook may lead to a pager, so it gets an

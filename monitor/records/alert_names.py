@@ -85,8 +85,9 @@ JOBS_STRANDED = "ArcMonitorJobsStranded"
 STANDBY_NOT_READY = "ArcMonitorStandbyNotReady"
 GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
-JOBS_WAIT = "ArcMonitorJobsWait"
 """Stands for an incident without an alert, and for all of them with ``alertmanager.incidents``. No rule has it."""
+JOBS_WAIT = "ArcMonitorJobsWait"
+"""A ticket in the rules. The daemon pushes it as a page for an urgent incident that has no other page."""
 
 OF_FINDINGS = {
     alert: tuple(sorted(rule.code for rule in RULES if rule.alert == alert))

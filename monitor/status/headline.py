@@ -332,7 +332,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     hosted = any(HOSTED in state.open for state in states)
     if moved and not hosted and all(one.verdict.seen is Health.HEALTHY for one in failed):
         left = name_list(_distinct(one.cluster for one in failed))
-        why = f"No problem is visible in {left} now, but it isn't tested until it has run a job."
+        why = f"{left} shows no problem now, but hasn't run a job yet."
     if moved:
         jobs = jobs_of(status, pools)
         moved_to = f"{name_list(pools)} failed over to {serving}"

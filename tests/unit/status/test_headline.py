@@ -225,7 +225,7 @@ def test_kill_switch_replaces_the_healthy_headline() -> None:
     ("seen", "why"),
     [
         (Health.FAILED, "East-1 keeps winning"),
-        (Health.HEALTHY, "No problem is visible in east-1 now, but it isn't tested"),
+        (Health.HEALTHY, "east-1 shows no problem now, but hasn't run a job yet."),
     ],
 )
 def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, why: str) -> None:
