@@ -121,7 +121,7 @@ async def test_cluster_whose_jobs_were_re_run_elsewhere_is_not_reported_as_recov
     headlines = []
     await rig.run(420, watch=lambda status: headlines.append(document(status).headline))
     assert not [one for one in headlines if one.level == "ok" or "healthy again" in one.sentence]
-    assert any("isn't tested" in one.sentence for one in headlines)
+    assert any("hasn't run a job yet" in one.sentence for one in headlines)
 
 
 @pytest.mark.full
