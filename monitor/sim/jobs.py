@@ -192,7 +192,8 @@ class Run:
     @property
     def started_at(self) -> float:
         """When its newest attempt was created."""
-        return min(job.created_at for job in self.jobs if job.attempt == self.attempt)
+        newest = self.attempt
+        return min(job.created_at for job in self.jobs if job.attempt == newest)
 
     @property
     def updated_at(self) -> float:
