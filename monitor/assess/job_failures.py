@@ -6,12 +6,10 @@ Listeners only count failures. A broken commit fails many jobs of one run, and t
 from monitor.assess.runner_facts import ended
 from monitor.assess.runner_losses import losses_of
 from monitor.assess.view import MemberView, View
+from monitor.model.flow import FAILED_WITHIN
 
 BROKEN_RUNS = 2
 """Most runs in one window that are put down to broken commits: a push and its pull request, or a second try."""
-
-_FAILED_WITHIN = 600.0
-"""Seconds after which GitHub has failed the job of a runner that is gone."""
 
 
 def independent_failures(view: View, member: MemberView, window: float) -> int:
@@ -26,5 +24,5 @@ def independent_failures(view: View, member: MemberView, window: float) -> int:
         return 0
     runs = member.memory.ends.runs if member.memory.ends else ()
     largest = [run.jobs for run in runs if view.now - run.active_at <= window][:BROKEN_RUNS]
-    lost = sum(view.now - loss.at <= window + _FAILED_WITHIN for loss in losses_of(view, member))
+    lost = sum(view.now - loss.at <= window + FAILED_WITHIN for loss in losses_of(view, member))
     return max(0, jobs.failed - sum(size - 1 for size in largest) - lost)

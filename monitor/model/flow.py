@@ -226,6 +226,10 @@ class Ledger:
 NO_LEDGER: Final = Ledger()
 
 
+FAILED_WITHIN: Final = 600.0
+"""Seconds after which GitHub has failed the job of a runner that is gone."""
+
+
 @dataclass(frozen=True, slots=True)
 class Outcomes:
     """How a member's newest jobs ended.
@@ -233,12 +237,14 @@ class Outcomes:
     Attributes:
         counted: the counter as it was read last.
         failures: jobs that have failed since one last succeeded, the newest at ``failed_at``.
+        down_at: when the member's cluster was last seen to be down.
     """
 
     counted: JobCounts = NO_JOBS
     failures: int = 0
     failed_at: float = 0.0
     succeeded_at: float = 0.0
+    down_at: float | None = None
 
     def add(self, counted: JobCounts, at: float) -> "Outcomes":
         """Return the outcomes with one more reading of the counter."""
@@ -246,8 +252,12 @@ class Outcomes:
             return self
         more = counted.since(self.counted)
         if more.succeeded:
-            return Outcomes(counted, succeeded_at=at)
-        return Outcomes(counted, self.failures + more.failed, at, self.succeeded_at)
+            return replace(self, counted=counted, failures=0, succeeded_at=at)
+        # The jobs that were lost in an outage say nothing about the cluster that has recovered from it. GitHub fails
+        # them later, and their runs may take longer still.
+        if self.down_at is not None and at - self.down_at <= FAILED_WITHIN + WINDOW:
+            return replace(self, counted=counted)
+        return replace(self, counted=counted, failures=self.failures + more.failed, failed_at=at)
 
     def failing(self, now: float) -> bool:
         """Return whether several jobs failed, and none succeeded since or shortly before. That counts for a day."""

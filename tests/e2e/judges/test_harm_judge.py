@@ -142,3 +142,10 @@ async def test_temporary_step_that_never_ends_is_found_harmful(name, reason, ste
 async def test_hour_with_several_faults_does_no_harm_and_is_reported_correctly(seed, number, tmp_path):
     found = await compare(one_pool_hour(seed, number), tmp_path)
     assert (found.harm, found.untrue) == ([], [])
+
+
+@pytest.mark.full
+@pytest.mark.anyio
+@pytest.mark.parametrize("number", [56, 102], ids=["runner group", "variable"])
+async def test_region_whose_jobs_were_lost_in_its_outage_is_used_again(number, tmp_path):
+    assert (await compare(hour(122804, number), tmp_path)).harm == []
