@@ -3,9 +3,10 @@
 from pathlib import Path
 
 import pytest
-from support.e2e.rig import AWAY, HOME, REGIONS, START, Rig
+from support.e2e.rig import AWAY, HOME, REGIONS, SETTLED, START, Rig
 
 from monitor.model.status import Status
+from monitor.observe.github.queued_jobs import RUNS_PER_STATUS
 from monitor.replay import replay_frames
 from monitor.status.build import document
 from monitor.status.schema import PoolFlowDoc
@@ -69,3 +70,15 @@ async def test_replay_from_a_later_segment_has_the_same_counts(tmp_path: Path) -
     assert replayed.ended is not None
     assert shown.ended is not None
     assert abs(replayed.ended.succeeded - shown.ended.succeeded) <= 2
+
+
+async def test_count_keeps_growing_when_there_are_more_queued_runs_than_one_poll_reads(tmp_path):
+    rig = Rig(tmp_path, interval=0)
+    await rig.run(SETTLED)
+    rig.world.faults.start("listener_pending", cluster=HOME)
+    rig.world.faults.start("listener_pending", cluster=AWAY)
+    github = rig.world.github
+    for _ in range(2 * RUNS_PER_STATUS):
+        github.queue_job(github.repository("web"), ("linux",), 60.0)
+    status = await rig.run(120)
+    assert status.records.of("linux").queued == 2 * RUNS_PER_STATUS

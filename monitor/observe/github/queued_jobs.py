@@ -9,7 +9,7 @@ approval or for their concurrency group can be many, stay for weeks and rarely h
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from typing import Final, TypeVar
@@ -212,11 +212,18 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class _Opened:
-    """A run's jobs as last read: when each job for a watched scale set was queued, and which jobs have started."""
+    """A run's jobs as last read.
+
+    Attributes:
+        since: when each job for a watched scale set was queued.
+        begun: the jobs that have started.
+        last_in_line: the newest of its queued jobs, if all of them are for watched scale sets.
+    """
 
     at: float
     since: Mapping[int, float]
     begun: frozenset[int] = frozenset()
+    last_in_line: WaitingJob | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -227,6 +234,7 @@ class _Runs:
         changed: by path, when each of the listed runs changed last; in the order in which to read them.
     """
 
+    status: str
     changed: Mapping[str, float]
     total: int
 
@@ -331,9 +339,10 @@ class QueueReader:
         ended = [path for path in self._opened if outcomes and path not in listed and path not in held]
         self._opened = {path: self._opened[path] for path in (*listed, *held) if path in self._opened}
         slow = sorted(held, key=self._turn)[: min(HELD_RUNS_PER_POLL, max(1, most // 4))]
-        paths = (*slow, *self._chosen([one.paths for one in lists]))[:most]
+        still_queued = self._still_queued(lists, now)
+        paths = (*slow, *self._chosen([one.paths for one in lists], still_queued))[:most]
         changed = {path: at for one in lists for path, at in one.changed.items()}
-        waiting: dict[int, WaitingJob] = {}
+        waiting = {job.id: job for path, job in still_queued.items() if path not in paths}
         for path, jobs in zip(paths, await gather_all(map(self._jobs, paths)), strict=True):
             if len(self._asked) < _MOST_ASKED:
                 self._asked.update(folded(one.labels) for one in jobs)
@@ -347,7 +356,9 @@ class QueueReader:
             begun = frozenset(one.id for one in jobs if self._begun(path, one, last, now))
             for one in (one for one in jobs if one.id in found):
                 self._first_attempts.queued((path, one.name), found[one.id].created_at, now)
-            self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun)
+            all_watched = len(found) == sum(one.status == "queued" for one in jobs)
+            newest = max(found.values(), default=None) if all_watched else None
+            self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun, newest)
             waiting |= found
             self._note_overtaking(path, jobs)
         await gather_all(map(self._count_outcome, ended[: min(ENDED_RUNS_PER_POLL, most - len(paths))]))
@@ -355,6 +366,17 @@ class QueueReader:
         unread += sum(not self._known(path, now, HELD_FOR) for path in listed)
         unlisted = sum(max(0, one.total - len(one.paths)) for one in lists)
         return Waiting(now, tuple(waiting.values()), unread + unlisted)
+
+    def _still_queued(self, lists: list[_Runs], now: float) -> dict[str, WaitingJob]:
+        """Return a job for each run that GitHub lists as queued, and that has not changed since its jobs were read.
+
+        Without these, the count would fall in a long outage, when there are more runs than requests. The list only
+        shows that a run has a queued job, not how many, so one is counted.
+        """
+        queued = ((path, at) for one in lists if one.status == "queued" for path, at in one.changed.items())
+        unchanged = (path for path, at in queued if at <= self._opened.get(path, _NOT_OPENED).at)
+        jobs = {path: self._opened[path].last_in_line for path in unchanged}
+        return {path: job for path, job in jobs.items() if job and now - job.created_at < QUEUED_AT_MOST}
 
     async def _count_outcome(self, run: str) -> None:
         """Count an ended run once for each scale set, because one bad commit can fail a whole matrix."""
@@ -399,11 +421,16 @@ class QueueReader:
             return 0.0
         return -1.0 if opened.since else opened.at
 
-    def _chosen(self, lists: list[tuple[str, ...]]) -> tuple[str, ...]:
-        """Return the runs to read: the first of each list, then the second of each, and so on."""
-        ordered = [sorted(paths, key=self._turn)[:RUNS_PER_STATUS] for paths in lists]
-        first = dict.fromkeys(path for row in zip_longest(*ordered) for path in row if path is not None)
-        return tuple(first)
+    def _chosen(self, lists: list[tuple[str, ...]], still_queued: Collection[str]) -> tuple[str, ...]:
+        """Return the runs to read: the first of each list, then the second of each, and so on.
+
+        A run that is ``still_queued`` with its only waiting job comes last, because reading it would add nothing.
+        """
+        counted = {path for path in still_queued if len(self._opened[path].since) == 1}
+        ordered = [sorted(paths, key=lambda path: (path in counted, self._turn(path))) for paths in lists]
+        rows = zip_longest(*(paths[:RUNS_PER_STATUS] for paths in ordered))
+        chosen = dict.fromkeys(path for row in rows for path in row if path is not None)
+        return tuple(sorted(chosen, key=counted.__contains__))
 
     async def _runs(self, path: str, status: str) -> _Runs:
         """Return the newest and the oldest runs with this status.
@@ -424,7 +451,7 @@ class QueueReader:
             f"{path}/{run.id}": by_our_clock(run.updated_at, self._client.skew) if run.updated_at else math.inf
             for run in runs
         }
-        return _Runs(changed, total)
+        return _Runs(status, changed, total)
 
     async def _jobs(self, run: str) -> tuple[JobEntry, ...]:
         params: dict[str, str | int] = {"filter": "latest", "per_page": PER_PAGE}
