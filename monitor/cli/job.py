@@ -54,9 +54,9 @@ from monitor.onboard.discovery_report import Discovery
 from monitor.onboard.draft import FoundCluster, draft
 from monitor.onboard.names import short_names
 from monitor.records.logged_job import logged_job
+from monitor.status.job_evidence import published_records
 from monitor.system.paths import find_config
 from monitor.terminal.explain.job_answer import answer_text
-from monitor.terminal.explain.job_records import member_records
 
 _MOST_REPOSITORIES = 10
 """Maximum number of repositories to search for a job number."""
@@ -372,7 +372,7 @@ def _records(config: Path, clock: Clock) -> dict[str, MemberRecord]:
         document = newest_here(config)
     except MonitorError:
         return {}
-    return member_records(document, clock.now()) if document else {}
+    return published_records(document, clock.now()) if document else {}
 
 
 def _configured(config: Path | None) -> Settings | None:

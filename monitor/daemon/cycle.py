@@ -8,6 +8,7 @@ import structlog
 
 from monitor import __version__
 from monitor.act.plan import proving
+from monitor.act.pool_usage import PoolUsage
 from monitor.act.reconciler import Reconciler
 from monitor.assess import Memory, assess
 from monitor.daemon.standby_watch import StandbyWatch
@@ -15,6 +16,7 @@ from monitor.decide import Situation, decide
 from monitor.decide.decide import phase_of
 from monitor.decide.pace import impacts
 from monitor.decide.situation import adoptions, observed
+from monitor.explain.member_records import member_records
 from monitor.model.board import ConfigReading, ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
@@ -84,6 +86,7 @@ class Cycle:
         store: Store,
         lease: Lease,
         reconciler: Reconciler,
+        usage: PoolUsage,
         clock: Clock,
         report: Report,
     ) -> None:
@@ -92,6 +95,7 @@ class Cycle:
         self._store = store
         self._lease = lease
         self._reconciler = reconciler
+        self._usage = usage
         self._clock = clock
         self._report = report
         self._moved = False
@@ -366,6 +370,7 @@ class Cycle:
             last_day=self._last_day,
             takeovers=with_shortfalls(takeovers, shortfalls),
             shortfalls=shortfalls,
+            member_records=member_records(self._fleet, assessment, situation, self._usage),
         )  # fmt: skip
 
     async def _read_earlier(self, now: float) -> None:

@@ -82,7 +82,8 @@ class Daemon:
         self.jobs = JobLookup(seams, clock, store)
         self.board = Board(tuple(self.targets))
         self._polled: dict[str, float] = {}
-        self._cycle = Cycle(settings.fleet, self.board, store, lease, self._components.reconciler, clock, self._report)
+        reconciler, usage = self._components.reconciler, self._components.usage
+        self._cycle = Cycle(settings.fleet, self.board, store, lease, reconciler, usage, clock, self._report)
         self._job_log = JobKeeper(store, lease, clock)
         self._job_log_step: asyncio.Task[None] | None = None
         self._status: Status | None = None

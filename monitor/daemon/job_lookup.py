@@ -4,29 +4,26 @@ Lookups have their own clients and their own allowance of requests, so they can'
 """
 
 import asyncio
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from urllib.parse import urlsplit
 
 import structlog
 
 from monitor.daemon.components import Components, Seams
-from monitor.decide.situation import Situation
-from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.explain.finished_job import with_log
-from monitor.explain.job_options import configured, fault_of, installed_in, with_records
+from monitor.explain.job_options import configured, installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import is_hosted
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
-from monitor.model.fleet import GateStrategy
 from monitor.model.github import Job, JobRouting, RunnerGroup, Visibility
-from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobReading, MemberRecord, RunnerTrace
+from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobReading, RunnerTrace
 from monitor.model.ports import Clock, Store
 from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.status import Status
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
-from monitor.model.verdict import Assessment, GateState
+from monitor.model.verdict import Assessment
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
 from monitor.records.logged_job import logged_job
@@ -140,8 +137,7 @@ class JobLookup:
         finally:
             self._allowance.charge(client.counters.counted - before)
         reading = replace(reading, groups=_groups(status, connections, reading))
-        records = _records(status, components, reading.job)
-        clusters = await asyncio.to_thread(_clusters, status, components.settings, reading.job, trace, records)
+        clusters = await asyncio.to_thread(_clusters, status, components.settings, reading.job, trace)
         place = explain(reading, clusters, status.fleet.thresholds, self._clock.now())
         logged = await logged_job(self._store, reading.job) if self._store else None
         anonymous = PATH in components.settings.web.open_paths
@@ -248,9 +244,7 @@ def _shared_with(group: RunnerGroup, owner: str) -> bool:
     return listed is None or owner in {organization.full_name.casefold() for organization in listed}
 
 
-def _clusters(
-    status: Status, settings: Settings, job: Job | None, trace: RunnerTrace | None, records: Mapping[str, MemberRecord]
-) -> ClusterReading:
+def _clusters(status: Status, settings: Settings, job: Job | None, trace: RunnerTrace | None) -> ClusterReading:
     """Return what the newest polls of the clusters show of a job."""
     if job is None or job.status not in {"queued", "in_progress"}:
         return ClusterReading()
@@ -266,28 +260,4 @@ def _clusters(
         if members := list(unread_members(job, name, settings, assessment, "kubectl", silent=silent)):
             unread[name] = "no data"
             scale_sets += members
-    return ClusterReading(tuple(read), with_records(scale_sets, records), unread, trace=trace)
-
-
-def _records(status: Status, components: Components, job: Job | None) -> dict[str, MemberRecord]:
-    """Return the evidence that ``stranded`` uses, for the members that may have the job."""
-    if job is None:
-        return {}
-    fleet, assessment, usage = status.fleet, status.assessment, components.usage
-    evidence = StrandingEvidence(fleet, assessment, Situation(status.pools, status.switches), usage.records)
-    fit = JobRouting.of(fleet.pools.values(), assessment.labels).candidates(job.labels).fit
-    records = {}
-    for member in (member for member in fleet.members if member.scale_set in fit):
-        holding, moves = evidence.holding(member), member.gate.strategy is GateStrategy.SCALE_SET_GROUP
-        records[member.name] = MemberRecord(
-            fault=fault_of(member, assessment),
-            parked=moves and assessment.gates.get(member.name) is GateState.SHUT,
-            closed_at=holding.closed_at,
-            opened_at=evidence.alternative(member).opened_at,
-            stranded=usage.stranded.get(member.name, frozenset()),
-            failed=holding.failed,
-            lost=holding.lost,
-            kept_up=holding.kept_up,
-            assigned_at=holding.assigned_at,
-        )
-    return records
+    return ClusterReading(tuple(read), with_records(scale_sets, status.member_records), unread, trace=trace)

@@ -225,8 +225,8 @@ class StrandingEvidence:
         started_at = self.assessment.last_job_at.get(member.name)
         return max(started_at or 0.0, backlog.missing_since) if backlog else started_at
 
-    def _intents(self, member: Member) -> list[Intent]:
-        return [intent for intent in self.situation.intents if member.pool in intent.pools]
+    def _intents(self, member: Member) -> Sequence[Intent]:
+        return self.situation.of_pool(member.pool)
 
     def _closed_at(self, member: Member) -> float | None:
         """Return when a switch of the last day closed the member's gate; None if it has been opened since."""

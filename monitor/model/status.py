@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
+from monitor.model.job_place import MemberRecord
 from monitor.model.records import Records
 from monitor.model.request import Request
 from monitor.model.rescue import OwedRun
@@ -201,6 +202,7 @@ class Status:
         shortfalls: by pool, the standby that is too small for its jobs.
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
         records: incidents, the checklist, and the recent past of each pool.
+        member_records: by member name, the evidence on where its queued jobs are.
     """
 
     at: float
@@ -232,6 +234,7 @@ class Status:
     config_parts: Mapping[str, str] = field(default_factory=dict)
     records: Records = field(default_factory=Records)
     owed: tuple[OwedRun, ...] = ()
+    member_records: Mapping[str, MemberRecord] = field(default_factory=dict)
 
     @property
     def unconfigured(self) -> Mapping[str, str]:

@@ -17,6 +17,7 @@ from monitor.model.switch import Intent, Outcome, Phase, PoolState, StepAction
 from monitor.model.text import count, span
 from monitor.model.verdict import Assessment, Check, Decision, GateState, Readiness, Subject, SubjectKind, Verdict
 from monitor.records.wording import opening_step
+from monitor.status.job_evidence import evidence_doc
 from monitor.status.outlook import outlook
 from monitor.status.schema import (
     BlockDoc,
@@ -391,6 +392,7 @@ def member_doc(
         flow=flow_doc(assessment.flows.get(member.name), status.at),
         starts=_starts(assessment, member.name),
         state=assessment.flows.get(member.name, UNKNOWN_FLOW).service,
+        job_evidence=evidence_doc(status.member_records.get(member.name)),
     )
 
 

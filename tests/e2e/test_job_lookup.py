@@ -14,9 +14,9 @@ from monitor.model.github import RateBudget
 from monitor.model.urls import JobAddress
 from monitor.sim.jobs import JobState
 from monitor.status.build import document
+from monitor.status.job_evidence import published_records
 from monitor.system.http import HttpClient
 from monitor.terminal.explain.job_answer import PATH
-from monitor.terminal.explain.job_records import member_records
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
 
@@ -44,7 +44,7 @@ async def ask(rig, job):
 
 async def explain(rig, job, *, configured):
     """Run ``explain ADDRESS`` beside the daemon's configuration and store, or with kubeconfig contexts alone."""
-    beside = Sources(rig.settings, records=member_records(document(rig.status), rig.clock.now()))
+    beside = Sources(rig.settings, records=published_records(document(rig.status), rig.clock.now()))
     sources = beside if configured else Sources(None, (HOME, AWAY), "", str(rig.folder / "token"))
     return (await find(JobAddress.parse(address_of(rig.world.github, job)), sources, rig.clock, rig.seams()))[1]
 

@@ -16,7 +16,7 @@ from monitor.onboard.discovery import Wanted, discover
 from monitor.onboard.discovery_report import problems
 from monitor.sim.jobs import JobState
 from monitor.status.build import document
-from monitor.terminal.explain.job_records import member_records
+from monitor.status.job_evidence import published_records
 
 pytestmark = pytest.mark.anyio
 
@@ -63,7 +63,7 @@ async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_pat
 async def agree_on_job(rig, job, listed):
     address, status = JobAddress.parse(address_of(rig.world.github, job)), document(rig.status)
     answer = await rig.daemon.jobs.answer(address)
-    sources = Sources(rig.settings, records=member_records(status, rig.clock.now()))
+    sources = Sources(rig.settings, records=published_records(status, rig.clock.now()))
     _, place = await find(address, sources, rig.clock, rig.seams())
     if job.state is JobState.STRANDED:
         assert (answer.stuck, place.stuck) == (True, True), place
