@@ -12,6 +12,7 @@ from support.harm.hours import written_policy
 from support.harm.play import RigWithoutForecasts
 from support.truth.happened import ActualEvents
 from support.truth.judge import contradictions
+from support.truth.recording import keep
 from support.truth.said import SLACK, Message
 from support.weeks.days import HOUR, MINUTE, OUTSIDER, POOL, Day, Event, Setup, clusters_of
 
@@ -184,6 +185,7 @@ async def _outcome(rig: DayRig) -> Outcome:
 
     await rig.flush()
     said, happened = await rig.reported(), rig.happened()
+    keep(rig.day.name, said, happened)
     pages = [line(message) for message in said.messages if message.urgent]
     return Outcome(
         wrong=sorted([*pages, *rig.failovers.values()]),
