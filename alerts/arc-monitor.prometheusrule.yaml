@@ -19,6 +19,8 @@ spec:
       expr: max by (installation, pool, code) (arc_monitor_block unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool_cluster:arc_monitor_switch_wanted:max
       expr: max by (installation, pool, cluster) (arc_monitor_switch_wanted unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+    - record: pool:arc_monitor_switch_can_wait:max
+      expr: max by (installation, pool) (arc_monitor_switch_can_wait unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool_cluster:arc_monitor_member_health:max
       expr: max by (installation, pool, cluster) (arc_monitor_member_health == 2 unless on (installation, job, instance) instance:arc_monitor_leader:outranked) or max by (installation, pool, cluster) (arc_monitor_member_health unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool:arc_monitor_decision:max
@@ -300,17 +302,17 @@ spec:
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running|target-untested"} == 1 unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
       for: 2m
       labels:
-        severity: page
+        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: Failover blocked for {{ $labels.pool }}
-        description: Jobs are queuing and {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.
+        description: '{{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.'
         runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchWanted
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool_code:arc_monitor_block:max{code="mode-observe"} == 1 unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
       for: 1m
       labels:
-        severity: page
+        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: '{{ $labels.pool }} needs a manual failover'
         description: '{{ $labels.pool }} needs to fail over, but it is in observe mode, so arc-monitor won''t do it automatically. Run `arc-monitor explain {{ $labels.pool }}` for the next step.'
@@ -320,7 +322,7 @@ spec:
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool:arc_monitor_decision:max == 3
       for: 0m
       labels:
-        severity: page
+        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: A switch for {{ $labels.pool }} is awaiting approval
         description: arc-monitor has proposed a switch for {{ $labels.pool }}. Review it with `arc-monitor explain {{ $labels.pool }}`, then run `arc-monitor approve` or `arc-monitor deny` before it expires.{{ with printf "arc_monitor_proposal_info{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} The proposal ID is {{ . | first | label "proposal" }}.{{ end }}
@@ -350,7 +352,7 @@ spec:
       expr: time() - max by (installation, pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
       for: 0m
       labels:
-        severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
+        severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (eq $labels.outcome "incomplete") (and (ne $labels.kind "failover") (eq $labels.outcome "rolled-back")) }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
         description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $value | humanizeDuration }} ago with the outcome "{{ $labels.outcome }}". See its report for the remaining steps.

@@ -38,6 +38,10 @@ groups:
         expr: >-
           max by (installation, pool, cluster) (arc_monitor_switch_wanted
           unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+      - record: pool:arc_monitor_switch_can_wait:max
+        expr: >-
+          max by (installation, pool) (arc_monitor_switch_can_wait
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       # Take the worst value: failed (2) on one replica outranks no data (3) on another.
       - record: pool_cluster:arc_monitor_member_health:max
         expr: >-
@@ -393,11 +397,11 @@ groups:
           unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 2m
         labels:
-          severity: page
+          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: 'Failover blocked for {{ $labels.pool }}'
           description: >-
-            Jobs are queuing and {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.
+            {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.
           runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchWanted
@@ -407,7 +411,7 @@ groups:
           unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 1m
         labels:
-          severity: page
+          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.pool }} needs a manual failover'
           description: >-
@@ -418,7 +422,7 @@ groups:
         expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool:arc_monitor_decision:max == 3
         for: 0m
         labels:
-          severity: page
+          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: 'A switch for {{ $labels.pool }} is awaiting approval'
           description: >-
@@ -451,8 +455,8 @@ groups:
         expr: time() - max by (installation, pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
         for: 0m
         labels:
-          # Only a ticket for drills, routine switches, and planned switches after which no job ran.
-          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
+          # Only a ticket for drills, routine switches, switches after which no job ran, and planned ones that were rolled back.
+          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (eq $labels.outcome "incomplete") (and (ne $labels.kind "failover") (eq $labels.outcome "rolled-back")) }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
           description: >-

@@ -26,11 +26,41 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Failover blocked for linux-x64
-        description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: no-ready-target.'
+        description: 'linux-x64 needs to fail over. Blocked by: no-ready-target.'
         runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchBlocked
+- name: 'ArcMonitorSwitchBlocked: only a ticket while another cluster starts the jobs on time'
+  interval: 1m
+  input_series:
+  - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
+    values: 1x40
+  - series: arc_monitor_block{pool="linux-x64",code="cool-down",job="arc-monitor",instance="a:9630"}
+    values: 1x40
+  - series: arc_monitor_switch_can_wait{pool="linux-x64",job="arc-monitor",instance="a:9630"}
+    values: 1x20 stale
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: ArcMonitorSwitchBlocked
+    exp_alerts:
+    - exp_labels:
+        severity: ticket
+        pool: linux-x64
+        cluster: east-1
+      exp_annotations: &blocked_by_cool_down
+        summary: Failover blocked for linux-x64
+        description: 'linux-x64 needs to fail over. Blocked by: cool-down.'
+        runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
+        dashboard: /d/arc-monitor-switches?var-pool=linux-x64
+  - eval_time: 30m
+    alertname: ArcMonitorSwitchBlocked
+    exp_alerts:
+    - exp_labels:
+        severity: page
+        pool: linux-x64
+        cluster: east-1
+      exp_annotations: *blocked_by_cool_down
 - name: 'ArcMonitorSwitchBlocked: blocks that precede every switch do not alert'
   interval: 1m
   input_series:
@@ -54,7 +84,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: Failover blocked for linux-x64
-        description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: cool-down.'
+        description: 'linux-x64 needs to fail over. Blocked by: cool-down.'
         runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
@@ -162,7 +192,7 @@ tests:
 - name: ArcMonitorSwitchIncomplete
   interval: 1m
   input_series:
-  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="linux-x64",kind="failover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="linux-x64",kind="failover",outcome="rolled-back",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
   - series: arc_monitor_last_switch_end_timestamp_seconds{pool="other",kind="failover",outcome="done",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
@@ -176,18 +206,18 @@ tests:
         severity: page
         pool: linux-x64
         kind: failover
-        outcome: incomplete
+        outcome: rolled-back
       exp_annotations:
-        summary: 'linux-x64: failover unsuccessful (incomplete)'
-        description: The failover of linux-x64 ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
+        summary: 'linux-x64: failover unsuccessful (rolled-back)'
+        description: The failover of linux-x64 ended 10m 0s ago with the outcome "rolled-back". See its report for the remaining steps.
         runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
     alertname: ArcMonitorSwitchIncomplete
-- name: 'ArcMonitorSwitchIncomplete: routine switches and planned moves without proof are tickets'
+- name: 'ArcMonitorSwitchIncomplete: routine switches and those without proof are tickets'
   interval: 1m
   input_series:
-  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="a",kind="switchover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="a",kind="failover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
   - series: arc_monitor_last_switch_end_timestamp_seconds{pool="b",kind="switchover",outcome="abandoned",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
@@ -202,11 +232,11 @@ tests:
     - exp_labels:
         severity: ticket
         pool: a
-        kind: switchover
+        kind: failover
         outcome: incomplete
       exp_annotations:
-        summary: 'a: switchover unsuccessful (incomplete)'
-        description: The switchover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
+        summary: 'a: failover unsuccessful (incomplete)'
+        description: The failover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=a
     - exp_labels:

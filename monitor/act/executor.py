@@ -30,7 +30,6 @@ from monitor.act.gate_writer import (
     Guard,
     Place,
     TurnExpired,
-    mentions_partial_view,
 )
 from monitor.act.starter import let_in
 from monitor.act.transitions import (
@@ -468,7 +467,7 @@ class Executor:
             return await self._end(intent, Outcome.INCOMPLETE, f"No job start was detected on {listed(missed)}.")
         # The history has no other entry with the reason for a routine switch.
         text = intent.reason if intent.kind.routine else "All changes were applied and verified."
-        partly = any(mentions_partial_view(record.text) for record in intent.records)
+        partly = intent.may_miss_repositories
         return await self._end(intent, Outcome.DONE, f"{full_stop(text)} {PARTIAL_VIEW}" if partly else text)
 
     async def _roll_back(self, intent: Intent, place: Place) -> Intent:

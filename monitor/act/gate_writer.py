@@ -273,11 +273,6 @@ ENTRIES_PER_CYCLE = 30
 PARTIAL_VIEW = "Only repositories visible to the credentials were changed. Any others keep their access."
 
 
-def mentions_partial_view(text: str) -> bool:
-    """Return whether a step's stored result has ``PARTIAL_VIEW``, also in the wording of older versions."""
-    return PARTIAL_VIEW in text or "only the repositories that the credentials can see" in text
-
-
 class ChangeNotVisible(Transient):
     """A change was sent, and GitHub does not show it yet."""
 

@@ -216,6 +216,7 @@ class StrandedJobFollowUp:
         holders = (evidence.holding(member) for member in members)
         left = replace(
             after_search(intent, jobs, unread, unknown, now, {one.job.id for one in undecided}),
+            too_soon=now < conclusive,
             partial=any(progress.read_at.get(name.casefold(), 0.0) < needed for name in repositories),
             kept_up={holder.name: holder.kept_up for holder in holders if holder.kept_up and not holder.serves},
         )

@@ -123,7 +123,11 @@ def _without_owed(found: Found, owed: Sequence[OwedRun]) -> Found:
     """Return the result of a search, in which no run that is being re-run can be rescued again."""
     taken = {(debt.run.key, debt.run.attempt) for debt in owed if not debt.run.given_up}
     runs = (
-        replace(run, on_request=False, jobs=tuple(replace(job, rescue=False, obstacle=IN_PROGRESS) for job in run.jobs))
+        replace(
+            run,
+            on_request=False,
+            jobs=tuple(replace(job, rescue=False, obstacle=IN_PROGRESS, only_unlisted=False) for job in run.jobs),
+        )
         if run.on_request and (run.rescue.key, run.rescue.attempt) in taken
         else run
         for run in found.runs

@@ -19,7 +19,7 @@ from monitor.model.request import Request, RequestState
 from monitor.model.rescue import RescuedRun, RescueStage, runs_of
 from monitor.model.runs import CANT_BE_RERUN, TAG, NewerRun, RunJobs, never_ran
 from monitor.model.settings import RescueSettings
-from monitor.model.switch import ALREADY_STARTED, StrandedJob
+from monitor.model.switch import StrandedJob
 from monitor.model.text import count, full_stop
 from monitor.model.verdict import BlockCode, Health
 
@@ -248,7 +248,7 @@ class _StrandedRun:
         deferred = planned and not self._past.in_progress(run) and self._past_deadline(passing, no_runner=no_runner)
         automatic = planned and not deferred
         unsafe = lasting or (self._awaited() if deferred and passing else passing)
-        if not self._settings.on_command and not automatic:
+        if self._unlisted(automatic=automatic):
             forbidden = rules.NOT_ALLOWED
         jobs = tuple(self._listed(one, unsafe, forbidden, automatic=automatic, deferred=deferred) for one in self._jobs)
         rescue = RescuedRun(
@@ -274,7 +274,7 @@ class _StrandedRun:
         """Return the first rule that the run fails, and will still fail after its other jobs end."""
         run = self._run
         if not self._needed:
-            return ALREADY_STARTED
+            return rules.ALREADY_STARTED
         if self._blocks_newer:
             return rules.held_job(run)
         if run.superseded:
@@ -424,13 +424,20 @@ class _StrandedRun:
             cancel_only=self._run.event in CANT_BE_RERUN,
             deferred=deferred,
             whole=self._whole,
+            started=not self._needed,
+            only_unlisted=not unsafe and self._unlisted(automatic=automatic),
         )
         if one.stranding.state is not StrandingState.LOST:
             return listed
+        lost = replace(listed, obstacle=rules.ALREADY_STARTED, started=True, only_unlisted=False)
         if not self._repeatable:
-            return replace(listed, rescue=False, obstacle=ALREADY_STARTED, automatic=False, deferred=False)
-        # Once a job has ended, only this obstacle shows that it was lost.
-        return replace(listed, obstacle=ALREADY_STARTED) if job.status == "completed" else listed
+            return replace(lost, rescue=False, automatic=False, deferred=False)
+        return lost if job.status == "completed" else listed
+
+    def _unlisted(self, *, automatic: bool) -> bool:
+        """Return whether automation.rescue_repositories keeps a command from re-running the run."""
+        settings = self._settings
+        return not settings.allows(self._run.repository) or (not settings.on_command and not automatic)
 
     def _why(self, one: Judged, *, deferred: bool) -> str:
         """Return the evidence that a job is stranded, and what an operator should know before a re-run."""

@@ -19,6 +19,7 @@ from monitor.model.verdict import Assessment, Block, BlockCode, GateState
 
 NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
 IN_PROGRESS = "arc-monitor is already re-running it"
+ALREADY_STARTED = "it had already started"
 JOB_STARTED = "one of its jobs has started"
 
 NEWER_RUN = {

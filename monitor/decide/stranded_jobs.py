@@ -10,9 +10,6 @@ from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction
 
 TOO_SOON = "More jobs may become stranded, because GitHub can keep assigning jobs to a scale set just after it closes."
 
-_OLD_TOO_SOON = "whether more jobs are stranded:"
-"""Prefix of the ``TOO_SOON`` line as older versions stored it."""
-
 MOST_JOBS = 50
 """Most stranded jobs stored with a switch; further ones are only counted."""
 
@@ -27,11 +24,6 @@ LONGEST_INTERVAL = 60.0
 
 STORED_EVERY = 60.0
 """Seconds after which the result of a search is stored although it has not changed."""
-
-
-def too_soon(unknown: Sequence[str]) -> bool:
-    """Return whether a stored search ran too early to find every stranded job."""
-    return any(line == TOO_SOON or line.startswith(_OLD_TOO_SOON) for line in unknown)
 
 
 def strands(intent: Intent) -> bool:

@@ -6,6 +6,7 @@ from monitor.metrics.exposition import Samples, gauge
 from monitor.model.fleet import HOSTED, Pool
 from monitor.model.status import Status
 from monitor.model.verdict import Decision, DecisionKind
+from monitor.records.spared import is_spared
 from monitor.status.pools import cooldown_until, start_times
 
 VALUES = ", ".join(f"{kind.value} {kind.word}" for kind in DecisionKind)
@@ -32,6 +33,11 @@ WANTED = gauge(
     "Whether the pool needs a switch (1) or not (0), including one in progress. The cluster label is the source.",
     "pool",
     "cluster",
+)
+CAN_WAIT = gauge(
+    "switch_can_wait",
+    "1 for a pool that needs a switch, while another cluster starts its jobs on time. Its alerts are then tickets.",
+    "pool",
 )
 BLOCK = gauge("block", "1 for each condition that is blocking a needed switch.", "pool", "code")
 TAKEOVER = gauge(
@@ -104,6 +110,8 @@ def samples(status: Status) -> Samples:
             yield DRILL_SUCCESS(state.pool, value=state.drill_passed_at)
     for decision in status.decisions.values():
         yield from _decided(decision)
+        if decision.wanted and is_spared(status, decision.pool):
+            yield CAN_WAIT(decision.pool, value=1)
     yield from (TAKEOVER(name, one.fails, one.outcome, value=1) for name, one in status.takeovers.items())
     yield from _waiting(status)
 

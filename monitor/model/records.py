@@ -22,6 +22,9 @@ from monitor.model.verdict import Severity
 SLOT: Final = 300
 """Seconds of the shortest sample."""
 
+JOBS_FAIL: Final = "JobsFail"
+"""Code of the finding about jobs that start and then fail."""
+
 DELAYED_AFTER: Final = 60
 """Seconds in the queue after which a job counts as delayed by an incident."""
 

@@ -13,9 +13,6 @@ from monitor.model.fleet import GateRef, Order, Pool
 from monitor.model.github import Repository, Variable, Visibility
 from monitor.model.text import count, quoted
 
-ALREADY_STARTED = "it had already started"
-"""The obstacle of a job that has lost its runner. It is stored, so it must not be reworded."""
-
 
 @dataclass(frozen=True, slots=True)
 class StrandedJob:
@@ -36,6 +33,8 @@ class StrandedJob:
         may_start: whether it is still queued after it was freed, because its member has started other jobs.
         deferred: whether the daemon still plans its re-run, but has waited so long that an operator should decide.
         whole: whether all jobs of its run have to be re-run, because its ``runs-on`` may be an earlier job's output.
+        started: whether it had started, which its ``status`` no longer shows once it has ended.
+        only_unlisted: whether its obstacle is just that automation.rescue_repositories lacks its repository.
     """
 
     id: int
@@ -59,11 +58,18 @@ class StrandedJob:
     may_start: bool = False
     deferred: bool = False
     whole: bool = False
+    started: bool = False
+    only_unlisted: bool = False
+
+    @property
+    def has_obstacle_in_run(self) -> bool:
+        """Whether its run, and not only the list of repositories, keeps it from being re-run."""
+        return bool(self.obstacle) and not self.only_unlisted
 
     @property
     def lost(self) -> bool:
         """Whether it had started, so that it does not wait for a runner."""
-        return self.status == "in_progress" or self.obstacle == ALREADY_STARTED
+        return self.status == "in_progress" or self.started
 
     @property
     def command(self) -> str:
@@ -100,6 +106,7 @@ class LeftBehind:
         undecided: number of queued jobs that may be stranded, but may also be assigned to another member.
         partial: whether the search is known to have missed repositories or runs.
         kept_up: by closed member, the time before which it had started every job that it was assigned.
+        too_soon: whether the search ran so early that GitHub may still assign jobs to a closed member.
     """
 
     at: float
@@ -110,6 +117,7 @@ class LeftBehind:
     undecided: int = 0
     partial: bool = False
     kept_up: Mapping[str, float] = field(default_factory=dict)
+    too_soon: bool = False
 
     @property
     def standing(self) -> tuple[StrandedJob, ...]:

@@ -41,6 +41,7 @@ from monitor.records.alert_names import (
     severity_of,
     slug_of,
 )
+from monitor.records.spared import is_spared
 from monitor.records.urgency import LATE, SEVERAL, rerun_step
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
@@ -176,7 +177,8 @@ def alerts_of(
         if name := alert_of_decision(decision):
             expires_at = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
-            alert = replace(_of_decision(name, decision, labels, expires_at), action=approval)
+            urgent = decision.wanted and not decision.back and not is_spared(status, decision.pool)
+            alert = replace(_of_decision(name, decision, labels, expires_at, urgent=urgent), action=approval)
             add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
     for alert in (
         *_stuck(status, labels, now),
@@ -328,10 +330,11 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
 def severity_of_end(end: SwitchEnd) -> Severity:
     """Return the severity of a switch that did not succeed, as in the Prometheus rule.
 
-    A planned switch may end unverified just because no job arrived. If jobs are queued, their own finding pages.
+    A switch may end unverified just because no job arrived, and a planned one that was rolled back has changed nothing.
+    If jobs are queued, their own finding pages.
     """
-    planned_without_proof = end.outcome is Outcome.INCOMPLETE and end.kind is not SwitchKind.FAILOVER
-    return Severity.TICKET if end.kind in _ROUTINE or planned_without_proof else Severity.PAGE
+    undone = end.outcome is Outcome.ROLLED_BACK and end.kind is not SwitchKind.FAILOVER
+    return Severity.TICKET if end.kind in _ROUTINE or end.outcome is Outcome.INCOMPLETE or undone else Severity.PAGE
 
 
 def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
@@ -353,7 +356,10 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
     """Return the message for one switch: source, target, how long jobs were queued, and what is left to do."""
     pool, hosted = status.fleet.pools.get(end.pools[0]), HOSTED in intent.target
     pools, source = listed(end.pools), listed(intent.source)
-    target = listed([pool.called(cluster) if pool else cluster for cluster in intent.target])
+    # With ``serve: all`` a failover opens nothing, and the jobs go to the clusters that were open already.
+    state = status.pools.get(end.pools[0])
+    clusters = intent.target or (state.open if state else ())
+    target = listed([pool.called(cluster) if pool else cluster for cluster in clusters])
     left = {member_name(pool, cluster) for pool in end.pools for cluster in intent.source}
     faults = [one for one in status.assessment.findings if one.subject.name in left and one.code == intent.code]
     begun = [one.since for one in faults if one.since is not None]
@@ -439,7 +445,9 @@ def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now
     )
 
 
-def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None) -> Alert:
+def _of_decision(
+    name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None, *, urgent: bool
+) -> Alert:
     blocks = [f"{block.code}: {block.sentence}" for block in decision.blocks]
     details = []
     hints: tuple[str, ...] = decision.hints
@@ -454,7 +462,7 @@ def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expir
             *hints,
         )
     leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
-    severity = Severity.PAGE if decision.wanted and not decision.back else Severity.TICKET
+    severity = Severity.PAGE if urgent else Severity.TICKET
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
     title = "Failback blocked" if name == SWITCH_BLOCKED and decision.back else _TITLES[name]
     text = _Text(decision.sentence, hints, decision.evidence, blocks, details)

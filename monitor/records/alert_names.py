@@ -11,6 +11,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.text import listed
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, Finding, Health, Severity, SubjectKind, Verdict
+from monitor.records.spared import spares_its_pools
 
 CODES = frozenset(rule.code for rule in RULES)
 
@@ -181,15 +182,16 @@ def awaits_switch(verdict: Verdict, finding: Finding) -> bool:
 def severity_of(finding: Finding, status: Status) -> Severity:
     """Return the current severity of a finding.
 
-    A fault is only a ticket while arc-monitor moves the jobs; before it is confirmed, also if people can repair it in
-    place, or if arc-monitor is about to move them. A switch that is blocked or does not end well has a page of its own.
+    A fault is only a ticket while another cluster starts the jobs on time, and while arc-monitor moves them; before it
+    is confirmed, also if people can repair it in place, or if arc-monitor is about to move them. A switch that is
+    blocked or does not end well has a page of its own.
     """
     # Its alert inhibits all others, so it has to page in their place.
     if alert_of_finding(finding.code) == OBSERVER_BLIND and any(one.is_urgent for one in status.records.incidents):
         return Severity.PAGE
     if _stops_a_pool_without_failover(finding, status):
         return finding.severity
-    if finding.severity is Severity.PAGE and moved_to(finding, status.running):
+    if finding.severity is Severity.PAGE and (moved_to(finding, status.running) or spares_its_pools(finding, status)):
         return Severity.TICKET
     verdict = status.assessment.verdicts.get(finding.subject)
     if finding.severity is Severity.PAGE and _awaits_first_job(finding, status):

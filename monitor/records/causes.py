@@ -6,14 +6,13 @@ from dataclasses import dataclass
 from monitor.assess import RULES
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW
-from monitor.model.records import Cause, PoolJobs
+from monitor.model.records import JOBS_FAIL, Cause, PoolJobs
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.text import one_line
 from monitor.model.verdict import Finding, Health, Subject, SubjectKind, Trait
 from monitor.records.alert_names import finding_title, is_chore
 
-JOBS_FAIL = "JobsFail"
 _SAME_FAULT = "SameFaultEverywhere"
 
 PAST_AFTER = 60.0

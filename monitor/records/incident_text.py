@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from monitor.model.losses import by_cause, causes_text
-from monitor.model.records import Impact, IncidentState, JobIncident
+from monitor.model.records import JOBS_FAIL, Impact, IncidentState, JobIncident
 from monitor.model.text import count, full_stop, listed, name_list, span
-from monitor.records.causes import JOBS_FAIL, PAST_AFTER
+from monitor.records.causes import PAST_AFTER
 
 CAUSE_UNKNOWN = "The cause is still unknown."
 

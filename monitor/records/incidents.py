@@ -19,6 +19,7 @@ from monitor.model.github import Run
 from monitor.model.losses import LossCounts, count_losses
 from monitor.model.records import (
     DELAYED_AFTER,
+    JOBS_FAIL,
     KEPT_DAYS,
     Impact,
     IncidentState,
@@ -32,7 +33,7 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, SwitchKind, incident_id
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
-from monitor.records.causes import JOBS_FAIL, SYMPTOMS, Harm, harm_of, newer_cause
+from monitor.records.causes import SYMPTOMS, Harm, harm_of, newer_cause
 from monitor.records.jobs import BEHIND, open_clusters
 from monitor.records.mitigation import with_confirmed_cause, with_present_cause
 from monitor.records.sampling import CycleSamples
@@ -158,11 +159,13 @@ class IncidentTracker:
         followed = {*pools, *(member.pool for member in members)}
         names = {member.name for member in members}
         lost = [job for name in followed for job in jobs[name].lost if name in pools or job.member in names]
+        # While one pool is held up, the waiting jobs of all its pools count.
+        waiting = [job for name in pools for job in _affected(jobs[name], now)] if own else []
         advanced = replace(
             _with_switches(incident, followed, status),
             open_pools=pools,
             updated_at=now,
-            impact=self._impact(incident, own, members, len(lost), step, status),
+            impact=self._impact(incident, own, waiting, members, len(lost), step, status),
             severity=self._severity(incident, own, status),
         )
         if own:
@@ -194,14 +197,14 @@ class IncidentTracker:
         self,
         incident: JobIncident,
         harms: Sequence[Harm],
+        waiting: Sequence[UnfinishedJob],
         members: Sequence[Member],
         cut_off: int,
         step: CycleSamples,
         status: Status,
     ) -> Impact:
         """Return the impact after another cycle; ``cut_off`` counts the jobs that lack their runner now."""
-        now, seen = status.at, self._seen[incident.id]
-        before, waiting = incident.impact, [job for harm in harms for job in _affected(harm.jobs, now)]
+        now, seen, before = status.at, self._seen[incident.id], incident.impact
         # A delayed job that starts later than this was queued after the incident's end.
         pools = incident.open_pools if harms or now - incident.affected_at <= DELAYED_AFTER else ()
         samples = (step.samples[name] for name in pools if name in step.samples)

@@ -12,8 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from monitor.decide.rescue_rules import NOT_ALLOWED
-from monitor.decide.stranded_jobs import shut_members, strands, too_soon
+from monitor.decide.stranded_jobs import shut_members, strands
 from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
@@ -22,7 +21,7 @@ from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.switch import Intent, LeftBehind, PoolState, StrandedJob
-from monitor.model.verdict import Assessment, GateState
+from monitor.model.verdict import Assessment, GateState, Health
 from monitor.records.alert_names import is_chore
 from monitor.records.usage import Runners
 
@@ -195,7 +194,7 @@ class _Sources:
         unsure = (
             switch
             for switch in self.switches
-            if switch.stranded is None or switch.stranded.undecided or too_soon(switch.stranded.unknown)
+            if switch.stranded is None or switch.stranded.undecided or switch.stranded.too_soon
         )
         closed = {name for switch in unsure for name in shut_members(switch)}
         return frozenset(one.name for one in self.pool.members if one.name in closed and one.cluster not in self.open)
@@ -231,7 +230,8 @@ class _Sources:
         # GitHub does not show which scale set has a queued job, so all members that can take it report it. What only
         # the list shows is booked to the member that reports the most.
         longest = max(members, key=self._listed)
-        listed, accounted_for = self._listed(longest), len(left_behind) + sum(in_cluster.values())
+        listed = self._listed(longest)
+        accounted_for = sum(self._may_be_listed(job, longest) for job in left_behind) + sum(in_cluster.values())
         for member in members:
             own = named[member.name] + in_cluster[member.name]
             if member is longest:
@@ -239,7 +239,9 @@ class _Sources:
                 times = _queue_times(self._flow(member), listed)[accounted_for - own :]
                 ages = self._ages(member, own, max(0, listed - accounted_for), times, before)
             else:
-                ages = self._ages(member, own, 0, [], before)
+                # Each member's list leaves out the jobs that are likely to be another's, so it may have further ones.
+                further = sorted((self._listed_times(member) - self._listed_times(longest)).elements())
+                ages = self._ages(member, own, max(0, len(further) - own), further, before)
             # The oldest ones are those with a name, which are in the record already.
             for since in ages[named[member.name] :]:
                 yield UnfinishedJob(member.name, self._state(member, since), since)
@@ -276,11 +278,19 @@ class _Sources:
         # ARC also lacks the runner of a job that has just ended, so a first reading counts only if GitHub agrees.
         if flow.service in KEEPS_UP or (flow.service is Service.FULL and not flow.backlog.waited):
             return min(flow.backlog.missing, flow.queued or 0)
+        # For a moment after an outage, ARC still asks for the runners of jobs that were lost or re-run long ago.
+        if flow.queued is not None and self._just_recovered(member):
+            return min(flow.backlog.missing, sum(self._flow(one).queued or 0 for one in self.pool.members))
         freed = (
             job.freed_at for job in self._found() if job.member == member.name and job.freed_at and not job.may_start
         )
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
         return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
+
+    def _just_recovered(self, member: Member) -> bool:
+        verdict = self.assessment.member(member.name)
+        recovering = verdict.health is Health.FAILED and verdict.seen is not Health.FAILED
+        return recovering and self.assessment.at - verdict.seen_since < self.fleet.delays.demand_lag
 
     def _has_no_others(self, member: Member) -> bool:
         """Return whether an idle runner or a complete search shows that a closed member's demand is outdated."""
@@ -300,6 +310,17 @@ class _Sources:
             counts = flow.service in _STOPPED and member.name in self._searching()
         # A job that was queued a moment ago may be starting on any member, and the list is some seconds old.
         return _queued_by(flow, self.assessment.at - self.fleet.delays.demand_lag) if counts else 0
+
+    def _may_be_listed(self, job: UnfinishedJob, member: Member) -> bool:
+        """Return whether a job with a name may be in a member's list. Another's is not if it is older than them all."""
+        oldest = min(self._flow(member).queued_at, default=0.0)
+        return (
+            job.member == member.name or job.found is None or job.found.since >= oldest - self.fleet.delays.demand_lag
+        )
+
+    def _listed_times(self, member: Member) -> Counter[float]:
+        """Return when the listed jobs of a member were queued. In a shared list, that tells them apart."""
+        return Counter(_queue_times(self._flow(member), self._listed(member)))
 
     def _ages(
         self, member: Member, in_cluster: int, only_listed: int, times: Sequence[float], before: PoolJobs
@@ -357,7 +378,7 @@ def _since(job: UnfinishedJob) -> float:
 
 def _state_of(job: StrandedJob, now: float) -> JobState | None:
     """Return the state of a job that a search has found; None if it has left the queue or is no longer needed."""
-    unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
+    unresolvable = job.status == "completed" and job.has_obstacle_in_run and not job.automatic
     if job.superseded or (unresolvable and now - job.since > ENDED_KEPT_FOR):
         return None
     if job.freed_at is not None:

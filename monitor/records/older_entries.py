@@ -1,4 +1,4 @@
-"""Read the sentences in which older versions stored values. Nothing else takes a stored sentence apart."""
+"""Read the history entries in which older versions stored values as sentences."""
 
 import re
 from dataclasses import replace

@@ -3,7 +3,6 @@
 from collections.abc import Collection, Sequence
 
 from monitor.decide.manual import joint_remedy
-from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.model.fleet import Mode
 from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
@@ -12,6 +11,7 @@ from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Decision, Health, Severity
 from monitor.records.alert_names import NOT_NEEDED, severity_of
 from monitor.records.causes import Harm, waits_for_capacity
+from monitor.records.spared import is_spared
 from monitor.records.wording import kind_name, opening_step
 
 SEVERAL = 3
@@ -33,6 +33,8 @@ def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
 
 def _blocked_or_broken(status: Status, harm: Harm) -> bool:
     """Return whether a pool's switch waits for an operator, or its confirmed cause is worth a page."""
+    if is_spared(status, harm.pool.name, harm.jobs):
+        return False
     decision, finding = status.decisions.get(harm.pool.name), harm.finding
     if decision is not None and decision.needs_operator and NOT_NEEDED.isdisjoint(one.code for one in decision.blocks):
         return True
@@ -84,12 +86,12 @@ def rerun_step(jobs: Collection[UnfinishedJob]) -> str:
         return ""
     clusters = {job.cluster for job in manual}
     command = f"arc-monitor stranded {quoted(min(clusters))}" if len(clusters) == 1 else "arc-monitor stranded"
-    obstacles = {job.found.obstacle if job.found else None for job in manual}
-    if obstacles == {""}:
+    eligible = [job.found is not None and not job.found.obstacle for job in manual]
+    if all(eligible):
         return f"To re-run the stranded jobs: `{command} --rescue`"
-    if "" in obstacles:
+    if any(eligible):
         return f"To re-run the eligible jobs and list the rest: `{command} --rescue`"
-    if NOT_ALLOWED in obstacles:
+    if any(job.found and job.found.only_unlisted for job in manual):
         return f"The jobs are not in automation.rescue_repositories. To get a gh command for each: `{command}`"
     return f"To list the jobs and their re-run commands: `{command}`"
 

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
-from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.model.member_name import cluster_of, member_name
 from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
@@ -65,7 +64,7 @@ def _why_deferred(jobs: Sequence[UnfinishedJob]) -> str:
         return ""
     first = found[0]
     run = f"{first.repository}#{first.run_id}"
-    if first.obstacle in {"", NOT_ALLOWED}:  # it does not wait for another job
+    if not first.has_obstacle_in_run:  # it does not wait for another job
         return f"{run} has not been re-run yet. {first.why}"
     return f"{run} has not been re-run yet, because {first.obstacle}."
 

@@ -29,6 +29,7 @@ from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Pause, Phase, PoolState, Routine, SwitchKind
 from monitor.model.verdict import Decision
+from monitor.store.older_switches import with_values
 
 T = TypeVar("T")
 
@@ -62,7 +63,7 @@ def decode(kind: type[T], text: str) -> T:
         raise Permanent(
             f"can't decode a stored {kind.__name__} ({error}); a newer version may have written it"
         ) from error
-    return _with_newer_kind(value)
+    return _with_newer_kind(cast("T", with_values(value)) if isinstance(value, Intent) else value)
 
 
 _ROUTINE_KINDS = {routine.value: routine.kind for routine in Routine}
@@ -249,7 +250,7 @@ class FrameReader:
             for name, value in parts.items():
                 if isinstance(value, Signal):
                     parts[name] = replace(value, at=parts["at"])
-        return kind(**parts)
+        return with_values(Intent(**parts)) if kind is Intent else kind(**parts)
 
     def _frame(self, at: float, observer: ObserverObservation) -> Frame:
         of: dict[str, dict[str, Any]] = {kind: {} for kind in _KINDS}

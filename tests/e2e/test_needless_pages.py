@@ -102,3 +102,19 @@ async def test_unreachable_cluster_that_starts_no_runners_still_pages(tmp_path):
     await rig.run(MINUTE)
     await rig.begin(fault("api_unreachable", cluster="all"))
     await rig.run(11 * MINUTE, until=lambda _: rig.witness.pages)
+
+
+async def test_dead_listener_beside_a_working_cluster_pages_only_once_jobs_are_delayed(tmp_path):
+    rig = await settled(tmp_path, Setup.ACTIVE_ACTIVE)
+    await rig.begin(fault("listener_pending", cluster=HOME))
+    await rig.run(2 * MINUTE)
+    await rig.begin(run_of(2))
+    await rig.run(6 * MINUTE)
+    said = await rig.reported()
+    assert any("Listener can't start" in message.text for message in said.messages)
+    assert any(f"failed over from {HOME} to {AWAY}" in message.text for message in said.messages)
+    assert await pages(rig) == []
+    assert "now" not in {statement.headline.attention for statement in said.statements}
+    await rig.begin(fault("runners_pending", cluster=AWAY))
+    await rig.begin(run_of(4))
+    await rig.run(5 * MINUTE, until=lambda _: rig.witness.pages)

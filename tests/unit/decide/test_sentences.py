@@ -5,9 +5,7 @@ from dataclasses import replace
 import pytest
 from support.decide.scene import NOW, Scene, decided, intent, pool
 
-from monitor.act.gate_writer import PARTIAL_VIEW, mentions_partial_view
 from monitor.decide.rescue import PastRescues
-from monitor.decide.stranded_jobs import TOO_SOON, too_soon
 from monitor.decide.wording import UNDONE, step_label, switch_state
 from monitor.model.fleet import Mode
 from monitor.model.rescue import RescuedRun, RescueStage
@@ -59,20 +57,6 @@ def test_stored_step_names_are_displayed_in_plain_words(stored, shown):
 )
 def test_state_of_a_switch_is_a_sentence(kind, outcome, expected):
     assert switch_state(replace(intent(created_at=NOW, outcome=outcome), id="s-1", kind=kind)) == expected
-
-
-def test_early_search_is_recognised_in_both_wordings():
-    old = "whether more jobs are stranded: it is too early to say, as GitHub may still assign jobs to the closed member"
-    assert too_soon([TOO_SOON])
-    assert too_soon(["Other repositories were not checked.", old])
-    assert not too_soon(["Other repositories were not checked."])
-
-
-def test_partial_view_is_recognised_in_both_wordings():
-    old = "read back as desired; only the repositories that the credentials can see were changed; any others keep"
-    assert mentions_partial_view(f"Applied and verified. {PARTIAL_VIEW}")
-    assert mentions_partial_view(old)
-    assert not mentions_partial_view("Applied and verified.")
 
 
 def test_failure_of_a_re_run_omits_the_command_in_both_wordings():

@@ -41,3 +41,16 @@ def waits(service, *readings):
 )
 def test_count_and_waits_are_lower_bounds(service, readings, expected):
     assert waits(service, *readings) == expected
+
+
+def test_jobs_that_only_another_member_lists_are_added():
+    """Both members can take the same jobs, and each leaves out those that are likely to be the other's."""
+
+    def flow(*waits):
+        times = tuple(NOW - wait for wait in waits)
+        return Flow(FlowState.UNKNOWN, service=Service.FULL, queued=len(times), queued_at=times)
+
+    flows = {f"{POOL}@{CLUSTER}": flow(400, 300, 200), f"{POOL}@west-1": flow(200, 100)}
+    states = {POOL: PoolState(POOL, 1, (CLUSTER, "west-1"))}
+    record = record_jobs({}, HEALTHY.fleet, replace(HEALTHY.assessment, at=NOW, flows=flows), states)
+    assert [NOW - job.since for job in record[POOL].waiting] == [400, 300, 200, 100]

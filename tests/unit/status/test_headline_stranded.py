@@ -40,7 +40,7 @@ def with_jobs(status, *jobs, **more):
         ((replace(ENDED, since=NOW - 7200),), {}, "All healthy", "none"),
         ((replace(ENDED, since=NOW - 7200, obstacle=""),), {}, "1 job is stranded in east-1", "working hours"),
         ((replace(JOB, freed_at=NOW), replace(SECOND, superseded=True)), {}, "All healthy", "none"),
-        ((), {"unknown": (TOO_SOON,)}, "Checking for stranded jobs", "none"),
+        ((), {"unknown": (TOO_SOON,), "too_soon": True}, "Checking for stranded jobs", "none"),
         ((), {"undecided": 2}, "Checking for stranded jobs", "none"),
     ],
 )
@@ -61,7 +61,8 @@ def test_stranded_jobs_replace_the_healthy_headline(jobs, more, title, attention
     ],
 )
 def test_remedy_names_a_command_that_works(obstacle, remedy) -> None:
-    assert remedy in with_jobs(samples.all_healthy(), replace(JOB, obstacle=obstacle)).remedy
+    job = replace(JOB, obstacle=obstacle, only_unlisted=obstacle == NOT_ALLOWED)
+    assert remedy in with_jobs(samples.all_healthy(), job).remedy
 
 
 def test_outage_of_new_jobs_stays_in_the_title() -> None:
