@@ -15,7 +15,7 @@ from monitor.web.actions import Actions
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 @pytest.mark.parametrize("mode", ["observe", "propose"])
@@ -41,7 +41,6 @@ async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: st
     assert [(one.what, one.by) for one in status.history if one.intent] == [("failover done", "Ann (via link)")]
 
 
-@pytest.mark.full
 async def test_action_confirmed_on_a_follower_is_run_by_the_leader(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path)
     await replicas.healthy()

@@ -57,6 +57,7 @@ STORIES = [
 ]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("release", "warm"), STORIES)
 async def test_pool_fails_over_only_when_needed(release: str, warm: int, tmp_path: Path) -> None:
     """No switch while healthy; failover on an outage; switchover and back; failover when runners crash."""
@@ -80,6 +81,7 @@ async def test_pool_fails_over_only_when_needed(release: str, warm: int, tmp_pat
     assert "pod failed " in str(status) or "Pod has failed" in str(status)
 
 
+@pytest.mark.full
 async def test_crashing_runners_are_detected_at_low_traffic(tmp_path: Path) -> None:
     """With one job a minute no poll may see a runner between two attempts; GitHub has none of them online."""
     rig = Rig(tmp_path, interval=60.0, duration=60.0)
@@ -88,6 +90,7 @@ async def test_crashing_runners_are_detected_at_low_traffic(tmp_path: Path) -> N
     await rig.run(330.0, until=lambda _: rig.serving() == {AWAY})
 
 
+@pytest.mark.full
 async def test_long_jobs_are_healthy_when_arc_reports_no_runner_counts(tmp_path: Path) -> None:
     """ARC 0.15.0 removed the counts from its statuses, so they don't show that runners are busy."""
     rig = Rig(tmp_path, interval=400.0, duration=7200.0, options={"arc_version": "0.15.0"})

@@ -20,6 +20,7 @@ from monitor.status.headline import headline
 pytestmark = pytest.mark.anyio
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("fault", ["runners_pending", "region_dark"])
 async def test_jobs_of_every_repository_are_re_run_within_a_minute(tmp_path: Path, fault: str) -> None:
     outage = await Outage(tmp_path).start()
@@ -86,6 +87,7 @@ async def test_superseded_run_is_left_alone_and_is_no_open_problem(tmp_path: Pat
     assert "a newer run has superseded it" in (await ask(outage.rig, Verb.STRANDED, "")).answer
 
 
+@pytest.mark.full
 async def test_ghost_job_is_not_touched(tmp_path: Path) -> None:
     outage = await Outage(tmp_path).start()
     ghost = outage.rig.world.jobs.new(outage.github.repository("api"), ("linux",), 60.0, outage.rig.world.now)
@@ -101,6 +103,7 @@ async def test_ghost_job_is_not_touched(tmp_path: Path) -> None:
     assert "stranded" not in outage.headline.title
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("standby", ["full", "cold"])
 async def test_job_that_waits_for_the_open_member_is_not_touched(tmp_path: Path, standby: str) -> None:
     outage = await Outage(tmp_path, rig={"options": {"max_runners": 2}}).start()
@@ -117,6 +120,7 @@ async def test_job_that_waits_for_the_open_member_is_not_touched(tmp_path: Path,
     assert outage.writes(job) == ["force-cancel", "rerun"]
 
 
+@pytest.mark.full
 async def test_jobs_that_a_working_member_is_still_starting_are_not_touched(tmp_path: Path) -> None:
     outage = await Outage(tmp_path, rig={"options": {"max_runners": 2}}).start()
     for _ in range(5):
@@ -127,6 +131,7 @@ async def test_jobs_that_a_working_member_is_still_starting_are_not_touched(tmp_
     assert outage.writes() == []
 
 
+@pytest.mark.full
 async def test_running_job_that_github_still_lists_as_queued_is_not_touched(tmp_path: Path) -> None:
     outage = await Outage(tmp_path).start()
     outage.faults.start("job_lists_lag", seconds=60.0)
@@ -159,6 +164,7 @@ async def test_job_that_starts_between_the_search_and_the_cancellation_is_not_in
     assert (outage.writes(), job.conclusion) == ([], "success")
 
 
+@pytest.mark.full
 async def test_job_assigned_after_the_gate_closed_is_re_run(tmp_path: Path) -> None:
     outage = await Outage(tmp_path).start()
     outage.faults.start("routing_lag", seconds=90.0)

@@ -11,7 +11,7 @@ from monitor.model.request import Request, Verb
 from monitor.model.verdict import BlockCode
 from monitor.sim.timeline import SimClock
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 HOUR = 3600.0
 
 

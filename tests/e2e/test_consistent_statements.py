@@ -41,6 +41,7 @@ def waits(rig: RigWithoutForecasts) -> list[float]:
     return sorted(min(wait.until, rig.clock.now()) - wait.since for wait in rig.log.waits(rig.pools))
 
 
+@pytest.mark.full
 async def test_headline_names_the_overflow_and_the_reason_of_the_pods(tmp_path: Path) -> None:
     rig = await settled(tmp_path, policy=RECOMMENDED)
     rig.world.faults.start("nodes_cordoned", cluster=HOME)
@@ -53,6 +54,7 @@ async def test_headline_names_the_overflow_and_the_reason_of_the_pods(tmp_path: 
     assert await untrue(rig) == []
 
 
+@pytest.mark.full
 async def test_full_pool_without_a_sentinel_has_an_unknown_queue(tmp_path: Path) -> None:
     clusters = {name: {"listener_metrics": True} for name in (HOME, AWAY)}
     rig = await settled(tmp_path, (), policy={"mode": "observe"}, config={"clusters": clusters})
@@ -64,6 +66,7 @@ async def test_full_pool_without_a_sentinel_has_an_unknown_queue(tmp_path: Path)
     assert on_time / 2 < objective.achieved <= on_time, "a job may have waited for as long as the pool was full"
 
 
+@pytest.mark.full
 async def test_jobs_that_died_with_their_runners_are_lost_and_not_queued(tmp_path: Path) -> None:
     rig = await settled(tmp_path, policy=RECOMMENDED)
     rig.world.faults.start("region_dark", cluster=HOME)
@@ -80,6 +83,7 @@ async def test_jobs_that_died_with_their_runners_are_lost_and_not_queued(tmp_pat
     assert incident.impact.lost == len(lost)
 
 
+@pytest.mark.full
 async def test_outage_of_several_pools_is_one_page(tmp_path: Path) -> None:
     rig = await settled(tmp_path, pools=["linux", "gpu"], policy={"mode": "propose"})
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -99,6 +103,7 @@ async def test_job_on_a_shed_member_is_in_the_incident(tmp_path: Path) -> None:
     assert await untrue(rig) == []
 
 
+@pytest.mark.full
 async def test_stranded_jobs_page_until_the_offered_command_has_re_run_them(tmp_path: Path) -> None:
     rig = await settled(tmp_path, jobs_every="10s")
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -121,6 +126,7 @@ async def test_stranded_jobs_page_until_the_offered_command_has_re_run_them(tmp_
     assert jobs.started_within(0.95) >= 300, "a re-run is timed from its first attempt"
 
 
+@pytest.mark.full
 async def test_jobs_that_still_wait_count_against_the_objective(tmp_path: Path) -> None:
     rig = await settled(tmp_path, policy={"mode": "observe"})
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -144,6 +150,7 @@ async def test_history_spells_out_a_cause_once(tmp_path: Path) -> None:
     assert causes.count("Cluster is down.") == 4, "its two members"
 
 
+@pytest.mark.full
 async def test_page_and_incident_survive_a_restart(tmp_path: Path) -> None:
     rig = await settled(tmp_path, jobs_every="10s")
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -168,6 +175,7 @@ async def test_incident_lasts_while_its_backlog_grows_and_names_where_the_jobs_a
     assert (incident.clusters, incident.title.endswith(f"queued in {HOME}")) == ([AWAY], True)
 
 
+@pytest.mark.full
 async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: Path) -> None:
     rig = await settled(tmp_path, jobs_every="5s", policy={"rescue": "auto"})
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -179,6 +187,7 @@ async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: P
     assert [wait for wait in rig.log.waits(rig.pools) if wait.until > status.at and status.at - wait.since > 60] == []
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("fault", "arguments", "minute", "seconds"),
     [

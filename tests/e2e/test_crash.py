@@ -12,7 +12,7 @@ from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.switch import Outcome
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 FEWEST = {Rig: 20, ScaleSetGroupRig: 45, VariableRig: 7, EnterpriseRig: 16}
 """Requests of a switch, from the first read of a gate to the last one read back, at least."""
 

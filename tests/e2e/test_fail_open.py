@@ -34,6 +34,7 @@ async def request(rig, verb, **arguments):
     await rig.run(20)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("fleet", [STANDBY, ACTIVE_ACTIVE], ids=["standby", "active-active"])
 async def test_fence_survives_a_restart_and_applies_again_after_the_overflow(fleet, tmp_path):
     rig = await failed_over(tmp_path, fleet)
@@ -81,6 +82,7 @@ async def test_paused_pool_names_the_closed_member_and_the_command_opens_it(tmp_
     assert rig.serving() == {HOME, AWAY}
 
 
+@pytest.mark.full
 async def test_standby_that_fails_every_job_is_closed_and_the_slow_member_stays_open(tmp_path):
     """The jobs that GitHub holds when the standby opens are lost to it: nothing shows its defect before."""
     rig = ScenarioRig(tmp_path, fleet=FleetPart(jobs_every="10s"))

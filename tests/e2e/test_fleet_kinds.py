@@ -131,6 +131,7 @@ async def test_scale_sets_with_a_common_label_are_one_pool(site, groups):
     assert "linux-south" in site.text
 
 
+@pytest.mark.full
 async def test_recovered_member_is_reopened_for_jobs_that_name_only_its_group(site):
     site.group("north", "canary", "web", "api", "worker")
     site.group("south", "canary")
@@ -154,6 +155,7 @@ async def test_recovered_member_is_reopened_for_jobs_that_name_only_its_group(si
     assert len(site.rig.switches()) == switches, "it stays open while it runs such jobs"
 
 
+@pytest.mark.full
 async def test_reused_list_of_queued_jobs_does_not_make_them_look_pinned(tmp_path, monkeypatch):
     rig = Rig(tmp_path, interval=10.0, sentinels=("web", "api", "worker"), changes={"defaults": {"mode": "observe"}})
     await rig.run(SETTLED)
@@ -168,6 +170,7 @@ async def test_reused_list_of_queued_jobs_does_not_make_them_look_pinned(tmp_pat
     assert "JobsPinned" not in codes
 
 
+@pytest.mark.full
 async def test_idle_pool_is_not_blamed_for_the_backlog_of_a_full_pool_with_the_same_label(site):
     site.group("ci")
     site.group("gpu", "api")

@@ -57,6 +57,7 @@ async def test_job_name_and_label_do_not_forge_advice(tmp_path: Path, gap: str) 
     assert not [line for line in lines if line.lstrip().startswith("$ echo")]
 
 
+@pytest.mark.full
 @pytest.mark.anyio
 @pytest.mark.parametrize(("verb", "target"), [(Verb.PAUSE, "linux"), (Verb.DRAIN, AWAY)])
 async def test_reason_is_no_command_in_slack_and_gets_no_link(tmp_path: Path, verb: Verb, target: str) -> None:

@@ -60,6 +60,7 @@ async def test_dry_run_lists_the_calls_that_the_switchover_makes(rig: GateRig) -
     assert len(sent) == plan.answer.count("PATCH ") + plan.answer.count("PUT ")
 
 
+@pytest.mark.full
 async def test_externally_reverted_fence_is_restored_three_times(rig: GateRig) -> None:
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -132,6 +133,7 @@ async def test_a_variable_hidden_by_a_repository_is_reported(tmp_path: Path) -> 
     ), answer
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("asked", [False, True])
 async def test_scale_set_deleted_at_github_triggers_failover(tmp_path: Path, *, asked: bool) -> None:
     """Its gate can't be read any more, and no job gets in. Once ARC has registered it again it stays fenced."""

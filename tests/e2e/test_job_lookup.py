@@ -60,6 +60,7 @@ async def rig(tmp_path):
     return made
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("minutes", [9, 26])
 async def test_job_left_behind_by_a_failover_is_stranded_in_every_view(rig, minutes):
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -75,6 +76,7 @@ async def test_job_left_behind_by_a_failover_is_stranded_in_every_view(rig, minu
     assert (answer["state"], answer["cluster"], answer["step"][-1]) == ("stranded", HOME, listed["command"])
 
 
+@pytest.mark.full
 async def test_jobs_of_a_lost_region_are_lost_or_stranded_although_the_standby_is_full(tmp_path):
     rig = Rig(tmp_path, interval=10.0, duration=90.0, options={"max_runners": 40})
     await rig.run(SETTLED)
@@ -155,6 +157,7 @@ async def test_route_is_off_unless_it_is_behind_a_token_or_opened(rig):
     assert b'data-features="explain"' not in (await get(rig, "", AccessRules(), path="/")).body
 
 
+@pytest.mark.full
 async def test_lookups_stop_when_their_share_of_requests_is_used_and_resume_later(rig):
     known = address_of(rig.world.github, queue(rig, "linux"))
     assert (await get(rig, known)).status == 200

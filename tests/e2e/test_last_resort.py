@@ -24,7 +24,7 @@ from monitor.status.build import document
 from monitor.terminal.explain import answer, page, text
 from monitor.terminal.status import overview, status_table
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 COST = "GitHub-hosted runners (ubuntu-latest, $0.006 a minute)"
 
@@ -146,7 +146,6 @@ async def test_a_pool_with_one_region_needs_no_other(tmp_path: Path) -> None:
     await rig.run(LONG_ENOUGH, lambda _: there(rig) == {HOME})
 
 
-@pytest.mark.full
 async def test_jobs_leave_hosted_runners_when_a_region_recovers(tmp_path: Path) -> None:
     rig = rig_of(tmp_path, cooldown="10m")
     await rig.run(SETTLED)

@@ -13,7 +13,7 @@ from monitor.sim.runner import FAILS_SILENTLY, LostJobEnd
 from monitor.sim.workflows import Workflow, WorkflowJob
 from monitor.store.codec import FrameReader, FrameWriter
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 LISTED = {"rescue_lost_jobs": ["acme/web/ci.yml"]}
 REPEATABLE = {"repeatable_workflows": ["acme/web/ci.yml"]}
@@ -176,7 +176,6 @@ async def test_job_whose_runner_reports_and_is_gone_within_seconds_is_rerun(tmp_
     assert (site.writes(), sum(site.counted.values())) == (["rerun-failed-jobs"], 1)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("conclusion", ["failure", "cancelled"])
 async def test_lost_job_is_not_rerun_if_the_rest_of_its_run_was_cancelled(tmp_path, conclusion):
     site = await Site(tmp_path, REPEATABLE).start()
@@ -287,7 +286,6 @@ async def test_drained_job_is_handled_once_whenever_the_daemon_restarts(tmp_path
     assert site.history.count("Not re-run because") == (event != "push")
 
 
-@pytest.mark.full
 async def test_recording_has_the_stored_losses_of_every_cycle(tmp_path):
     site = await Site(tmp_path).start()
     await site.running()
@@ -303,7 +301,6 @@ async def test_recording_has_the_stored_losses_of_every_cycle(tmp_path):
     assert known[-1].losses
 
 
-@pytest.mark.full
 async def test_restart_does_not_reset_the_hourly_limit_of_reruns(tmp_path):
     site = await Site(tmp_path, LISTED | {"rescue_max_runs": 1}).start()
     for _ in range(2):
@@ -316,7 +313,6 @@ async def test_restart_does_not_reset_the_hourly_limit_of_reruns(tmp_path):
     assert (site.writes(), site.paused) == (["rerun-failed-jobs"], [("linux",)])
 
 
-@pytest.mark.full
 async def test_damaged_stored_losses_do_not_stop_reruns(tmp_path):
     site = Site(tmp_path, LISTED)
     await site.rig.store.archive(LOST_JOBS, b"damaged")
@@ -328,7 +324,6 @@ async def test_damaged_stored_losses_do_not_stop_reruns(tmp_path):
     assert site.writes() == ["rerun-failed-jobs"]
 
 
-@pytest.mark.full
 async def test_drained_job_is_rerun_once_after_every_replica_was_replaced(tmp_path):
     fleet = Replicas(tmp_path, changes={"defaults": {"mode": "propose"}, "automation": LISTED})
     world = fleet.rig.world

@@ -11,7 +11,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Outcome, Phase
 from monitor.sim.build import CANARY, group_name
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 @pytest.mark.parametrize("away", [600.0, 6 * 3600.0])

@@ -10,7 +10,7 @@ from monitor.model.status import Status
 from monitor.model.verdict import Health, Subject, SubjectKind
 from monitor.status.headline import headline
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 LOST = Subject(SubjectKind.CLUSTER, "eu-west")
 
 

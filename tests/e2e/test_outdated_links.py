@@ -67,6 +67,7 @@ async def outage(folder: Path, mode: str = "observe") -> PagerRig:
     return rig
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("mode", ["observe", "propose"])
 async def test_second_link_for_an_outage_names_who_failed_over_and_moves_nothing(tmp_path: Path, mode: str) -> None:
     rig = await outage(tmp_path, mode)
@@ -154,6 +155,7 @@ async def test_link_names_who_ended_its_pause(tmp_path: Path) -> None:
     assert "bob already ended this pause" in (await at_plan(rig, link, "Ann")).text
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("requests", "size"), [(ANSWERED_KEPT + 1, 1), (12, ANSWERED_BYTES // 8)])
 async def test_used_link_stays_used_after_many_other_requests(tmp_path: Path, requests: int, size: int) -> None:
     rig = OnConfigMaps(tmp_path)

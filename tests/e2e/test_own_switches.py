@@ -8,7 +8,7 @@ from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 from monitor.model.request import Request, Verb
 from monitor.model.switch import Outcome, SwitchKind
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 MINUTE = 60.0
 
 

@@ -8,7 +8,7 @@ from support.e2e.rig import HOME, ONE_STEP, SETTLED, Rig, about_to_switch
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import DecisionKind
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 async def test_accepted_pause_blocks_a_switch_in_the_same_cycle(tmp_path: Path) -> None:

@@ -180,6 +180,7 @@ async def test_poll_of_a_removed_target_is_discarded(tmp_path: Path) -> None:
     await rig.daemon.poll(f"cluster/{AWAY}")  # its last turn, which had begun already
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", range(3))
 async def test_no_sequence_of_reloads_triggers_a_switch(tmp_path: Path, seed: int) -> None:
     """S22: a new configuration does not change the desired state."""
@@ -219,6 +220,7 @@ async def test_no_sequence_of_reloads_triggers_a_switch(tmp_path: Path, seed: in
     assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)).code == "ok", "it still switches on request"
 
 
+@pytest.mark.full
 async def test_renamed_cluster_stays_protected(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     state = (await rig.store.pools())["linux"]

@@ -134,6 +134,7 @@ async def test_dry_run_names_the_jobs_that_it_would_interrupt(tmp_path):
     assert ((await ask(site.rig, Verb.STRANDED, "", rescue="true")).code, site.writes()) == ("ok", AT_ONCE)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("other", "awaited", "ends"),
     [

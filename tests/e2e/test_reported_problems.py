@@ -156,6 +156,7 @@ async def test_check_reads_github_with_a_token_from_the_environment(site, monkey
     assert not found.gh_login
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("reason", "message", "cause"),
     [
@@ -202,6 +203,7 @@ async def test_check_leads_with_the_sidecar_image_that_cannot_be_pulled(site):
     assert (row.result, "docker:dind" in row.text) == ("fail", True)
 
 
+@pytest.mark.full
 async def test_jobs_with_an_additional_label_are_reported_by_all(site):
     site.single(min_runners=1)
     before = site.jobs("linux")
@@ -265,6 +267,7 @@ async def test_stuck_deletion_names_the_namespace_if_it_may_be_read(tmp_path, mo
     assert "ClusterAccessDenied" not in rig.codes()
 
 
+@pytest.mark.full
 async def test_healthy_cluster_is_not_blamed_for_the_jobs_of_its_neighbour(site):
     for name in ("north", "south"):
         site.group(name, "web")

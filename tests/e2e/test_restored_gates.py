@@ -66,6 +66,7 @@ async def test_mode_auto_restores_the_gates(tmp_path, setup, reset):
     assert (rig.serving(), state.fences, state.reverts) == ({AWAY}, fences, 1)
 
 
+@pytest.mark.full
 async def test_mode_auto_gives_up_after_its_limit_of_corrections(tmp_path):
     rig = await moved(tmp_path)
     for _ in range(MAX_REVERTS):
@@ -102,6 +103,7 @@ async def test_pool_without_a_working_gate_leads_the_status_with_its_command(tmp
     assert RESTORE in status.assessment.member(f"linux@{AWAY}").finding.hints
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("verb", "target", "arguments"),
     [

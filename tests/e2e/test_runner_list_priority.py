@@ -23,6 +23,7 @@ async def seconds_to_failover(folder):
     return rig.clock.now() - began
 
 
+@pytest.mark.full
 async def test_failover_is_not_delayed_when_other_lists_used_up_their_share(tmp_path_factory, monkeypatch):
     usual = await seconds_to_failover(tmp_path_factory.mktemp("site"))
     monkeypatch.setattr(runner_lists, "RUNNERS", USED_UP)

@@ -8,7 +8,7 @@ from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 from monitor.assess.checks import Check
 from monitor.model.status import Status
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 GITHUB_COM = "https://github.com/acme"
 VERSION = "2.334.0"

@@ -13,7 +13,7 @@ from monitor.records.alert_names import RERUN_OVERDUE
 from monitor.sim.build import Layout, group_name, variable_name
 from monitor.sim.workflows import Workflow, WorkflowJob
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 DEPLOY = {"deploy": WorkflowJob(effect="production")}
 RERUN = ["force-cancel", "rerun"]
@@ -306,7 +306,6 @@ async def test_job_that_starts_during_the_cancellation_is_not_run_again(tmp_path
     assert "a job started during the cancellation" in site.overdue
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(("hours", "end"), [(3, "by itself"), (7, "re-run"), (7, "dismissed"), (7, "--rescue")])
 async def test_cancelled_run_is_shown_until_it_is_rerun_or_dismissed(tmp_path, hours, end):
     site = await Site(tmp_path).start()
@@ -366,7 +365,6 @@ async def test_late_cancellation_of_a_run_that_had_started_after_all_is_listed(t
     assert "To finish: gh run watch" in site.history
 
 
-@pytest.mark.full
 async def test_job_that_github_ended_is_not_rerun_after_its_dependents_have_run(tmp_path):
     site = await Site(tmp_path, rescue="manual").start()
     site.faults.start("stranded_jobs_ended")

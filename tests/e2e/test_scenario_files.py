@@ -25,13 +25,20 @@ CATALOGUE = {
 IDS = {f"{letter}{number}" for letter, numbers in CATALOGUE.items() for number in numbers}
 
 
-TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "K2", "K14", "M3", "P01", "P18", "P39"}
-"""The scenarios that `make test` plays; `make test-all` plays every one."""
+QUICK = {"A1", "D1"}
+"""The scenarios that `make test` plays: two listeners for one scale set, and a failover."""
+
+NIGHTLY = {"further", "pairs"}
+"""The folders whose scenarios only `make test-slow` plays. `.ci/run` plays all others."""
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in sorted(library())]
-)
+def marks(name: str):
+    if name in QUICK:
+        return ()
+    return pytest.mark.slow if library()[name].parent.name in NIGHTLY else pytest.mark.full
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=marks(name)) for name in sorted(library())])
 async def test_scenario_meets_its_expectations_and_passes_both_judges(name: str, tmp_path: Path) -> None:
     scenario = named(name)
     if scenario.expect.refused:
@@ -101,6 +108,7 @@ async def test_scenario_fails_if_an_expected_event_is_missing(tmp_path: Path) ->
     assert wrong == ["expected but not seen: failover"]
 
 
+@pytest.mark.full
 async def test_scenario_fails_if_a_forbidden_event_happens(tmp_path: Path) -> None:
     text = library()["D1"].read_text()
     head, _, tail = text.partition("expect:")
@@ -218,6 +226,7 @@ sources: [somewhere]
 """
 
 
+@pytest.mark.full
 async def test_effects_on_users_that_were_not_expected_are_reported(tmp_path: Path) -> None:
     rules = """\
 expect: {opened: {us-east: 5s}, wait: {at_most: 1m}, helped_within: 5s, reruns: 1}
@@ -236,6 +245,7 @@ never: {opened: [us-east], closed: [eu-west]}
     assert all(map(str.startswith, wrong, starts)), wrong
 
 
+@pytest.mark.full
 async def test_effects_on_users_that_were_expected_pass(tmp_path: Path) -> None:
     rules = """\
 expect: {opened: {us-east: 1m}, wait: {at_most: 30s, since: 1m}, helped_within: 1m}

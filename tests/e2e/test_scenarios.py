@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from support.e2e.rig import AWAY, HOME, SETTLED, START, Rig
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 LONG_ENOUGH = 900.0
 LISTENER = {"scale_set": "linux"}
 

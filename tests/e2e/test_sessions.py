@@ -12,7 +12,7 @@ from monitor.model.text import is_command
 from monitor.model.verdict import Health, Reaction
 from monitor.sim.build import Layout
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 CONFLICTS = ("StaleSession", "SessionStuck", "ListenerCrashLoop")
 

@@ -14,7 +14,7 @@ from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, DecisionKind, GateState
 from monitor.status.headline import headline
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 BUILDS = f"builds@{AWAY}"
 
 

@@ -44,6 +44,7 @@ async def left_after(folder: Path, latency: float) -> float:
     return site.writes[-1][0] - began
 
 
+@pytest.mark.full
 async def test_failover_from_a_down_region_is_delayed_by_at_most_a_minute(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> None:

@@ -25,6 +25,7 @@ def chore_of(status):
     return next((chore for chore in status.records.checklist if chore.code == STANDBY_TOO_SMALL), None)
 
 
+@pytest.mark.full
 async def test_limit_is_compared_with_the_peak_on_the_first_day(tmp_path):
     rig = rig_with_standby_of(10, tmp_path)
     await rig.run(60)

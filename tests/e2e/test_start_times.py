@@ -28,6 +28,7 @@ async def experienced(rig: Rig, *slowest: int) -> None:
     await rig.run(SETTLED)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("fault", "more", "within"),
     [("region_dark", {}, 100.0), ("runners_pending", {}, 100.0), ("listener_node_lost", {"scale_set": "linux"}, 130.0)],
@@ -43,6 +44,7 @@ async def test_region_with_fast_runners_fails_over_quickly(
     assert rig.clock.now() - broken <= within
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("fault", ["region_dark", "runners_pending", "controller_down"])
 async def test_outage_of_45_seconds_does_not_trigger_failover(fault: str, tmp_path: Path) -> None:
     rig = Rig(tmp_path)
@@ -54,6 +56,7 @@ async def test_outage_of_45_seconds_does_not_trigger_failover(fault: str, tmp_pa
     assert not rig.switches(), rig.describe()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("known", [True, False])
 async def test_learned_slow_nodes_do_not_trigger_failover(tmp_path: Path, *, known: bool) -> None:
     rig = Rig(tmp_path)
@@ -65,6 +68,7 @@ async def test_learned_slow_nodes_do_not_trigger_failover(tmp_path: Path, *, kno
     assert (480 <= status.assessment.starts[f"linux@{HOME}"].slowest[-1] <= 500) is known
 
 
+@pytest.mark.full
 async def test_new_pool_with_a_slow_first_node_needs_approval_to_fail_over(tmp_path: Path) -> None:
     rig = Rig(tmp_path, interval=600.0)
     for cluster in (HOME, AWAY):
@@ -75,6 +79,7 @@ async def test_new_pool_with_a_slow_first_node_needs_approval_to_fail_over(tmp_p
     assert not rig.switches(), rig.describe()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("node", [False, True])
 async def test_node_scale_up_delays_failover(tmp_path: Path, *, node: bool) -> None:
     rig = Rig(tmp_path, interval=60.0)
@@ -86,6 +91,7 @@ async def test_node_scale_up_delays_failover(tmp_path: Path, *, node: bool) -> N
     assert bool(rig.switches()) is not node, rig.describe()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("both", [True, False])
 async def test_pending_runners_are_confirmed_once_github_agrees(tmp_path: Path, *, both: bool) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"mode": "observe"}})
@@ -138,6 +144,7 @@ async def test_damaged_start_times_are_learned_again(tmp_path: Path) -> None:
     assert (await rig.run(1.0)).snapshot.observer.store_writable
 
 
+@pytest.mark.full
 async def test_status_document_that_was_too_large_does_not_delay_a_switch(tmp_path: Path) -> None:
     fleet = Replicas(tmp_path, names="a")
     await fleet.all[0].store.publish(hashlib.shake_128(b"noise").digest(1_100_000), fleet.clock.now())

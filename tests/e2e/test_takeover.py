@@ -17,7 +17,7 @@ from monitor.model.status import Status, Takeover, TakeoverOutcome
 from monitor.model.verdict import DecisionKind
 from monitor.replay import takeover
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 NORTH = "eu-north"
 PATIENCE = 480.0
 """Seconds after which no automatic failover is expected any more."""

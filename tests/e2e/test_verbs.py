@@ -77,6 +77,7 @@ async def test_drained_standby_is_no_target_until_the_drain_ends(tmp_path: Path)
     assert rig.clock.now() > float(until)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("way", [Verb.RESUME, Verb.UNDO, Verb.SWITCHOVER])
 async def test_a_repository_added_to_a_standby_is_restored_when_its_drain_ends(way: Verb, tmp_path: Path) -> None:
     rig = await ready(tmp_path)
@@ -159,6 +160,7 @@ async def test_a_forced_failover_needs_a_name_for_a_target_that_is_not_ready(tmp
     assert rig.serving() == {AWAY}
 
 
+@pytest.mark.full
 async def test_undo_restores_everything_and_reports_differences(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     before = lists(rig)
@@ -229,6 +231,7 @@ async def test_repeated_request_joins_the_switch_and_a_different_one_is_refused(
     assert len(rig.switches()) == 1
 
 
+@pytest.mark.full
 async def test_drill_tests_the_standby_and_never_closes_the_active_member(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # a drill needs every member to be healthy
@@ -249,6 +252,7 @@ async def test_drill_tests_the_standby_and_never_closes_the_active_member(tmp_pa
     assert (state.open, state.drill_passed_at) == ((HOME,), drill.finished_at)
 
 
+@pytest.mark.full
 async def test_drill_yields_to_a_failover(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("runners_pending", cluster=AWAY)
@@ -289,6 +293,7 @@ async def test_automatic_failback_waits_for_a_stable_recovery(tmp_path: Path) ->
     assert (back.kind, back.automatic, back.undoes) == (SwitchKind.FAILBACK, True, over.id)
 
 
+@pytest.mark.full
 async def test_the_kill_switch_blocks_every_switch(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes={"automation": {"kill_switch_file": "STOP"}})
     await rig.run(SETTLED)
@@ -369,6 +374,7 @@ async def test_runners_without_a_job_do_not_verify_a_switch(tmp_path: Path) -> N
     assert sum(one.running for one in counted) > 0
 
 
+@pytest.mark.full
 async def test_proposal_survives_a_failed_poll_and_ends_with_its_outage(tmp_path: Path) -> None:
     rig = await ready(tmp_path, mode="propose", overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -7,7 +7,7 @@ from support.github.app_key import pem
 
 from monitor.sim.build import group_name
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 NEEDED = {"organization_self_hosted_runners": "write", "actions": "write", "metadata": "read"}
 PINNED = f"""

@@ -61,6 +61,7 @@ def alone(served: ServedWorld, tmp_path: Path, here: Here) -> Iterator[tuple[Sit
         yield one, lambda *arguments: here(*arguments, "--config", str(one.config))
 
 
+@pytest.mark.full
 def test_status_shows_every_pool_and_cluster(ask: Here, site: Site) -> None:
     result = ask("status", "--long")
     assert (result.code, result.err) == (0, "")
@@ -71,6 +72,7 @@ def test_status_shows_every_pool_and_cluster(ask: Here, site: Site) -> None:
     assert site.store.exists()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("form", "read"), [("json", json.loads), ("yaml", yaml.safe_load)], ids=["json", "yaml"])
 def test_json_output_matches_the_api(ask: Here, site: Site, form: str, read: Callable[[str], StatusDocument]) -> None:
     over_http = ask("status", "--url", site.url, "-o", form)
@@ -107,6 +109,7 @@ def test_explain_accepts_every_kind_of_name(ask: Here, subject: str) -> None:
     assert data.code == (Exit.OK if healthy else Exit.UNHEALTHY)
 
 
+@pytest.mark.full
 def test_explain_exit_status_shows_an_unhealthy_subject(ask: Here, served: ServedWorld, site: Site) -> None:
     with served.rule("actions/runner-groups", 500):
         site.until(lambda status: status.github[0].verdict.health != "healthy" or None)
@@ -159,11 +162,13 @@ def test_refusal_is_available_as_json(ask: Here) -> None:
     assert (answer["state"], answer["code"]) == ("refused", "unknown-proposal")
 
 
+@pytest.mark.full
 def test_pausing_all_pools_needs_confirmation(site: Site) -> None:
     result = site.run("pause", "--reason", "x", given="n\n")
     assert (result.code, "not-confirmed" in result.err) == (Exit.REFUSED, True)
 
 
+@pytest.mark.full
 def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
     assert (
         "Dry run: Automation would be paused for all pools"
@@ -190,6 +195,7 @@ def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: S
     assert served.proxy.writes == before
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("answer", "expected"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "no input"]
 )
@@ -203,6 +209,7 @@ def test_nothing_is_sent_without_confirmation(site: Site, served: ServedWorld, a
     assert (served.proxy.writes, served.serving()) == (before, {HOME})
 
 
+@pytest.mark.full
 def test_plan_and_prompt_go_to_stderr_with_json_output(site: Site) -> None:
     result = site.run("switchover", "linux", "--to", AWAY, "-o", "json", given="n\n")
     assert (result.code, result.out) == (Exit.REFUSED, "")
@@ -251,6 +258,7 @@ def _ended(process: subprocess.Popen[bytes], terminal: int) -> bool:
     return process.poll() is not None
 
 
+@pytest.mark.full
 def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, served: ServedWorld) -> None:
     there = retry_while_refused(
         ask, "switchover", "linux", "--to", AWAY, "--yes", "--reason", "works on the power", "-o", "json"
@@ -267,6 +275,7 @@ def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, serv
     assert switch in ask("history").out
 
 
+@pytest.mark.full
 def test_a_forced_failover_is_undone_exactly(ask: Here, served: ServedWorld) -> None:
     plan = retry_while_refused(ask, "failover", "linux", "--to", AWAY, "--dry-run")
     assert (plan.code, "  Warning: " in plan.out) == (0, True)
@@ -309,12 +318,14 @@ def test_an_invalid_time_is_reported(ask: Here, option: str, value: str, expecte
     assert (result.code, expected in result.line) == (Exit.USAGE, True)
 
 
+@pytest.mark.full
 def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, site: Site) -> None:
     rows = {row["check"]: row["text"] for row in json.loads(ask("check", "-o", "json").out)["checks"]}
     assert rows["web address"] == f"arc-monitor is already listening on 127.0.0.1:{site.port}"
     assert "exists" in rows["store"]
 
 
+@pytest.mark.full
 def test_stranded_jobs_are_available_as_json(ask: Here) -> None:
     result = ask("stranded", "-o", "json")
     assert (result.code, json.loads(result.out)["jobs"]) == (0, [])
@@ -453,6 +464,7 @@ def test_unreadable_status_gives_a_one_line_error(alone: tuple[Site, Here], site
     assert "can't read the status from" in result.line
 
 
+@pytest.mark.full
 def test_web_server_is_read_only_by_default(site: Site) -> None:
     for method in ("POST", "PUT", "DELETE", "PATCH"):
         assert httpx.request(method, f"{site.url}/api/v1/status", timeout=TIMEOUT).status_code == 405
@@ -472,6 +484,7 @@ def test_demo_does_not_mistake_another_daemon_for_its_own(site: Site, here: Here
     assert (result.code, f"can't listen on port {port}" in result.line) == (Exit.ERROR, True)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("command", "expected"),
     [

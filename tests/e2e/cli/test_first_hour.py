@@ -45,6 +45,7 @@ def following(result: CommandResult) -> tuple[str, ...]:
     return tuple(arguments)
 
 
+@pytest.mark.full
 def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "world.yaml").write_text(WORLD)
     home = tmp_path / "home"

@@ -7,7 +7,7 @@ from support.cli.site import ServedWorld, new_site
 from support.web.phone import Phone
 from support.web.tokens import TOKEN, basic
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 async def test_an_operator_ends_a_pause_from_the_page(served: ServedWorld, tmp_path: Path) -> None:

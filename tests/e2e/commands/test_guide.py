@@ -11,7 +11,7 @@ from typer.testing import CliRunner
 
 from monitor.cli.main import app
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 PAGE = DOCS / "two-regions.md"
 
 

@@ -37,6 +37,7 @@ def serves(rig: Rig) -> bool:
     return listener is not None and listener.session is not None
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("release", "kept"), [("0.14.2", True), ("0.15.0", False)])
 async def test_a_busy_runner_that_is_deleted_keeps_its_pod_up_to_0_14(
     release: str, tmp_path: Path, *, kept: bool
@@ -112,6 +113,7 @@ async def test_removing_a_duplicate_deletes_the_shared_scale_set_minutes_later(
     assert (number in rig.world.github.scale_sets, serves(rig)) == (kept, kept)
 
 
+@pytest.mark.full
 async def test_waiting_for_a_deletion_ends_with_it_or_with_its_timeout(tmp_path: Path) -> None:
     rig = Rig(tmp_path, interval=0.0)
     await rig.run(SETTLED)

@@ -73,6 +73,7 @@ def cases() -> Iterator[Any]:
                 yield pytest.param(rule, release, marks=marks, id=f"{rule.code}-{release}")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("rule", "release"), list(cases()))
 async def test_printed_commands_have_an_effect_and_do_no_harm(
     rule: Rule, release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -16,7 +16,7 @@ from support.truth.said import ALERTMANAGER, EXPLAIN, PAGERDUTY, REPORT, SLACK, 
 from monitor.demo.scenario.schema import FleetPart
 from monitor.records.schema import IncidentDoc
 
-pytestmark = pytest.mark.anyio
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 MINUTE = 60.0
 

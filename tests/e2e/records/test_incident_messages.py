@@ -59,6 +59,7 @@ async def test_outage_of_the_only_cluster_names_impact_and_cause_on_every_channe
     assert not about_failover(json.dumps([slack(rig), rig.inbox.pagerduty, rig.inbox.alertmanager], indent=0))
 
 
+@pytest.mark.full
 async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
     rig = await started(tmp_path, AUTOMATIC)
     rig.world.faults.start("region_dark", cluster=HOME)
@@ -76,6 +77,7 @@ async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
     assert rig.inbox.pagerduty == []
 
 
+@pytest.mark.full
 async def test_pager_resolves_when_jobs_run_although_the_cause_remains(tmp_path):
     rig = await started(tmp_path, {"mode": "propose", "overflow": "never", "rescue": "auto"})
     rig.world.faults.start("region_dark", cluster=HOME)

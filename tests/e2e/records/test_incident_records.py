@@ -97,6 +97,7 @@ def cause_and_step(incident):
     return f"{cause_sentence(incident)} {incident.next_step}"
 
 
+@pytest.mark.full
 async def test_mitigated_incident_follows_failover_reruns_and_lost_jobs_until_its_cause_is_gone(tmp_path):
     policy = {"defaults": {"mode": "auto", "overflow": "on-load", "rescue": "auto"}}
     rig = RecordingRig(tmp_path, pools=("linux", "gpu"), sentinels=REPOSITORIES, interval=40, changes=policy)

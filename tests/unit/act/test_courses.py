@@ -46,6 +46,7 @@ def images(stage: SwitchRig) -> dict[str, tuple[object, ...]]:
     return {ref.group: (one.visibility, one.repositories) for ref, one in stage.groups.images.items()}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name", CASES)
 async def test_switch_has_the_same_outcome_after_a_crash_at_any_point(name: str, tmp_path: Path) -> None:
     case = CASES[name]
@@ -231,6 +232,7 @@ async def everything(case: Case, path: Path, moves: PhaseTransitions) -> None:
     assert (await carry(stage, turned)).outcome is Outcome.ABANDONED
 
 
+@pytest.mark.full
 async def test_executor_uses_every_transition_of_the_table_and_no_other(tmp_path: Path) -> None:
     """The transitions stored between begin and end are exactly those in the table of phases for running switches."""
     moves = PhaseTransitions()

@@ -99,6 +99,7 @@ class TestScaleSetRollout:
         assert ("can't finish without removing 2 idle runners" in finding.sentence) is expected
         assert any(" patch ephemeralrunnerset " in hint for hint in finding.hints) is expected
 
+    @pytest.mark.full
     def test_listener_still_absent_after_a_rollout_is_reported_missing(self) -> None:
         def board(at: float) -> dict[str, Any]:
             return self.rollout(running=3 if at < START + 3600.0 else 0)

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any, TypeVar
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as some
 from support.assess.values import (
@@ -118,6 +119,7 @@ moments = some.tuples(
 )
 
 
+@pytest.mark.full
 @settings(max_examples=10, deadline=None)
 @given(some.lists(moments, min_size=1, max_size=4), some.integers(0, 1000))
 def test_the_order_of_mappings_does_not_matter(story: list[tuple[dict[str, str], str, int]], seed: int) -> None:
@@ -157,6 +159,7 @@ def test_every_assessment_is_complete_and_explained(story: list[tuple[dict[str, 
                     assert finding.since is not None
 
 
+@pytest.mark.full
 @settings(max_examples=10, deadline=None)
 @given(
     some.lists(
@@ -178,6 +181,7 @@ def test_missing_data_alone_never_becomes_a_failure(story: list[tuple[str, int]]
             assert not any(finding.reaction.switches for finding in seen.findings)
 
 
+@pytest.mark.full
 @settings(max_examples=10, deadline=None)
 @given(some.lists(some.tuples(some.sampled_from(FAULTS), some.integers(1, 40)), max_size=5))
 def test_problem_in_all_clusters_never_triggers_failover_first(story: list[tuple[str, int]]) -> None:
@@ -204,6 +208,7 @@ def size(value: object) -> int:
     return 1
 
 
+@pytest.mark.full
 def test_memory_does_not_grow_over_three_days_of_mixed_failures() -> None:
     daemon = Daemon(fleet(pool(clusters=CLUSTERS), clusters=CLUSTERS), states())
     dice = random.Random(7)  # noqa: S311 - a story, not a secret

@@ -157,6 +157,7 @@ class TestStandbyUntested:
         assert seen is not None
         return seen
 
+    @pytest.mark.full
     def test_untested_standby_is_reported_with_its_image_and_a_test_command(self) -> None:
         assert "StandbyUntested" not in {code for code, _ in codes(self.walk(34))}
         finding = found(self.walk(36), "StandbyUntested", "linux@west")

@@ -56,14 +56,17 @@ class TestRunnersIdle:
 
         return names(walk(make, hours * 3600.0, github=github))
 
+    @pytest.mark.full
     def test_idle_runners_are_reported_after_an_hour(self) -> None:
         assert "RunnersIdle" not in self.walk(0.9)
         assert "RunnersIdle" in self.walk(1.1)
 
+    @pytest.mark.full
     @pytest.mark.parametrize("of", [{"idle": 3, "wanted": 0, "least": 3}, {"pause": 50}, {"jobs": 2}], ids=str)
     def test_warm_needed_or_awaited_runners_are_not_idle(self, of: dict[str, int]) -> None:
         assert "RunnersIdle" not in self.walk(1.1, **of)
 
+    @pytest.mark.full
     @pytest.mark.parametrize("deleting", [True, False])
     def test_runners_for_jobs_of_a_former_template_are_not_idle(self, *, deleting: bool) -> None:
         """As seen with ARC 0.14.2: the new listener asks for a runner for each job, old ones included."""
@@ -74,6 +77,7 @@ class TestRunnersIdle:
         seen = walk(lambda _: {"runner_sets": sets}, 4000.0, github=lambda _: {"runners": runners})
         assert ("RunnersIdle" in names(seen)) is not deleting
 
+    @pytest.mark.full
     @pytest.mark.parametrize("whose", ["", "linux", "gpu"])
     def test_service_attributes_idle_runners_in_a_shared_group(self, whose: str) -> None:
         """One pool has ten idle runners, the other two busy ones."""

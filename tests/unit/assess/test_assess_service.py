@@ -46,6 +46,7 @@ def names(seen: Assessment) -> set[str]:
 
 
 class TestHealthy:
+    @pytest.mark.full
     @pytest.mark.parametrize(
         "one",
         [
@@ -62,6 +63,7 @@ class TestHealthy:
     def test_inconclusive_statistics_cause_no_finding(self, one: ScaleSetReading) -> None:
         assert names(walk(lambda at: with_service(at, one), 1800.0)) == set()
 
+    @pytest.mark.full
     @pytest.mark.parametrize("cause", list(UnknownCause))
     def test_unavailable_service_never_counts_as_a_failure(self, cause: UnknownCause) -> None:
         def silent(at: float) -> dict[str, Any]:

@@ -242,6 +242,7 @@ def test_the_exit_statuses_are_in_the_help(here: Here) -> None:
     assert all(f"{code.value} {code.name.lower().replace('_', '-')}" in printed for code in Exit)
 
 
+@pytest.mark.full
 def test_closed_pipe_is_not_an_error() -> None:
     reading = subprocess.Popen(
         [sys.executable, "-m", "monitor", "config", "schema"], stdout=subprocess.PIPE, stderr=subprocess.PIPE
@@ -254,6 +255,7 @@ def test_closed_pipe_is_not_an_error() -> None:
     assert (reading.wait(30), result) == (0, b"")
 
 
+@pytest.mark.full
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this system has no /dev/full")
 def test_full_disk_on_output_is_one_line() -> None:
     with Path("/dev/full").open("w", encoding="utf-8") as full:
@@ -265,6 +267,7 @@ def test_full_disk_on_output_is_one_line() -> None:
     assert done.stderr == "arc-monitor: can't write the output: the disk is full\n"
 
 
+@pytest.mark.full
 def test_as_a_module_it_is_the_same_command(tmp_path: Path) -> None:
     file = tmp_path / "config.yaml"
     file.write_text("github: [\n")

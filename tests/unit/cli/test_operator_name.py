@@ -75,6 +75,7 @@ def as_nameless(*arguments: str) -> subprocess.CompletedProcess[str]:
     return done
 
 
+@pytest.mark.full
 def test_a_command_of_a_nameless_user_reaches_the_store(tmp_path: Path) -> None:
     config, store = tmp_path / "config.yaml", tmp_path / "state.db"
     config.write_text(f"{MINIMAL}\nstore: {{sqlite: {store}}}\n", "utf-8")
@@ -89,6 +90,7 @@ def test_a_command_of_a_nameless_user_reaches_the_store(tmp_path: Path) -> None:
     assert request.by.startswith(f"uid {NAMELESS} on ")
 
 
+@pytest.mark.full
 @pytest.mark.skipif(os.getuid() != 0, reason="gives a folder to another user")
 @pytest.mark.parametrize("closed", ["state", "config"])
 def test_inaccessible_folder_is_reported_in_one_line(tmp_path: Path, closed: str) -> None:

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import time
 
+import pytest
 from support.cli.site import AWAY, HOME, LONG_TIMEOUTS, new_site
 from support.samples.changes import switching
 
@@ -48,6 +49,7 @@ async def publish(path):
     await store.close()
 
 
+@pytest.mark.full
 def test_commands_that_only_read_run(tmp_path, served):
     with new_site(tmp_path, served, timing=LONG_TIMEOUTS) as site:
         asyncio.run(publish(str(site.store)))
@@ -67,6 +69,7 @@ def test_commands_that_only_read_run(tmp_path, served):
     assert passed >= {f"cluster {HOME}", f"cluster {AWAY}", "github acme"}
 
 
+@pytest.mark.full
 def test_daemon_reports_in_one_line_what_it_needs(tmp_path):
     config = tmp_path / "config.yaml"
     config.write_text("{}")

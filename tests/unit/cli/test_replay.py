@@ -30,6 +30,7 @@ def flown(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.full
 def test_recorded_policy_shows_no_differences(here: Here, flown: Path) -> None:
     result = here("replay", "--config", str(flown / "observe.yaml"), "-o", "json")
     changes = json.loads(result.out)
@@ -39,6 +40,7 @@ def test_recorded_policy_shows_no_differences(here: Here, flown: Path) -> None:
     assert changes[-1]["recorded"]["kind"] == "alert"
 
 
+@pytest.mark.full
 def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flown: Path) -> None:
     result = here(
         "replay", "--config", str(flown / "observe.yaml"), "--policy", str(flown / "auto.yaml"), "--different"
@@ -49,6 +51,7 @@ def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flo
     assert result.err == ""
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("arguments", "status", "line"),
     [

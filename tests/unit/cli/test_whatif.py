@@ -41,6 +41,7 @@ def flown(world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> Path:
     return config
 
 
+@pytest.mark.full
 def test_output_shows_what_would_be_decided_and_when(here: Here, flown: Path) -> None:
     result = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(flown))
     assert result.code == 0
@@ -48,6 +49,7 @@ def test_output_shows_what_would_be_decided_and_when(here: Here, flown: Path) ->
     assert "Nothing was changed" in result.out
 
 
+@pytest.mark.full
 def test_json_output_lists_the_steps_of_the_pool(here: Here, flown: Path) -> None:
     result = here("explain", "linux", "--if", f"cluster={AWAY}:dark", "--config", str(flown), "-o", "json")
     steps = json.loads(result.out)
@@ -55,6 +57,7 @@ def test_json_output_lists_the_steps_of_the_pool(here: Here, flown: Path) -> Non
     assert all(step["kind"] != "switch" for step in steps)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("subject", ["linux", f"linux@{HOME}", HOME, "eu"])
 def test_cluster_or_region_selects_its_pools(here: Here, flown: Path, subject: str) -> None:
     result = here("explain", subject, "--if", f"cluster={HOME}:dark", "--config", str(flown))
@@ -62,6 +65,7 @@ def test_cluster_or_region_selects_its_pools(here: Here, flown: Path, subject: s
     assert f"linux: would switch from {HOME} to {AWAY}" in result.out
 
 
+@pytest.mark.full
 def test_a_simulated_incident_without_a_status_page_has_no_effect(
     here: Here, flown: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -76,6 +80,7 @@ def test_a_simulated_incident_without_a_status_page_has_no_effect(
     assert "the recording has no data from GitHub's status page" in here(*asked).err
 
 
+@pytest.mark.full
 def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> None:
     config, end = world
     monkeypatch.setattr(time, "time", lambda: end + 300.0)

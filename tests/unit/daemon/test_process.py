@@ -44,6 +44,7 @@ async def test_daemon_restarts_when_the_clock_is_set_far_back(monkeypatch, set_b
     assert await process._wait_for_stop(stop) is anew
 
 
+@pytest.mark.full
 def test_hanging_thread_does_not_block_process_exit() -> None:
     """Such as one that reads a file on a dead network drive."""
     program = """

@@ -15,6 +15,7 @@ from monitor.store.sqlite import SqliteStore
 pytestmark = pytest.mark.anyio
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("now", [20_000 * DAY, 20_004 * DAY + 13 * HOUR + 1234], ids=["midnight", "working hours"])
 async def test_history_passes_the_check_of_capacity_and_agrees_with_its_samples(tmp_path, now):
     store = SqliteStore.open(str(tmp_path / "state.db"), FakeClock())

@@ -90,6 +90,7 @@ def test_output_matches_the_client_library(status: Status) -> None:
     assert exposed.openmetrics == encode_openmetrics(registry)
 
 
+@pytest.mark.full
 @given(st.text(min_size=1))
 def test_any_label_is_written_as_the_library_writes_it(name: str) -> None:
     status = sample.hostile(name)
@@ -278,6 +279,7 @@ def test_promtool_lint_passes_for_every_family(status: Status) -> None:
     assert (done.returncode, done.stdout, done.stderr) == (0, b"", b"")
 
 
+@pytest.mark.full
 def test_series_stay_within_bounds_for_a_large_fleet() -> None:
     """100 clusters with 50 pools each, two members a pool: the bound and the example of the documentation."""
     status = full(sample.large(100, 50))

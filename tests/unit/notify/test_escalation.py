@@ -79,6 +79,7 @@ class WithTickets(WithPagerDuty):
     severity = "ticket"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("mode", ["propose", "observe"])
 async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str) -> None:
     rig = WithPagerDuty(tmp_path, interval=30.0, changes={"defaults": {"mode": mode}})
@@ -92,6 +93,7 @@ async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str
     assert still_open == 1
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("restart", ["never", "while it lasts", "after the repair"])
 async def test_ticket_that_becomes_an_outage_pages_once_and_is_resolved(tmp_path: Path, restart: str) -> None:
     rig = WithTickets(tmp_path, interval=30.0)
@@ -130,6 +132,7 @@ def test_severity_of_a_switch_that_did_not_succeed(kind: SwitchKind, outcome: Ou
     assert alert.severity == severity
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("verb", [Verb.SWITCHOVER, Verb.DRILL])
 async def test_planned_switch_of_an_idle_pool_does_not_page(tmp_path: Path, verb: Verb) -> None:
     rig = WithTickets(tmp_path)

@@ -136,6 +136,7 @@ WORKFLOWS = {
 }
 
 
+@pytest.mark.full
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 @pytest.mark.parametrize("case", WORKFLOWS)
 def test_workflows_pass_only_if_every_runs_on_is_resolved(site, served, check, case):
@@ -202,6 +203,7 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
 }
 
 
+@pytest.mark.full
 @pytest.mark.unlike_github  # the extract of GitHub's API description that the tests use omits repository contents
 @pytest.mark.parametrize("name", CANARIES)
 def test_canary_workflow_is_checked_but_not_run(site: Site, served: ServedWorld, check: Check, name: str) -> None:
@@ -282,6 +284,7 @@ BROKEN: dict[str, tuple[Break, dict[Key, str], str]] = {
 }
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name", BROKEN)
 def test_each_problem_is_one_row_with_a_fix(name: str, site: Site, check: Check) -> None:
     breaks, wanted, hint = BROKEN[name]
@@ -292,6 +295,7 @@ def test_each_problem_is_one_row_with_a_fix(name: str, site: Site, check: Check)
     assert hint in "".join(rows[key]["hint"] for key in wanted)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "breaks", [fault("api_unreachable", cluster=HOME), fault("api_slow", cluster=HOME, seconds=8.0)]
 )
@@ -306,6 +310,7 @@ def test_unreachable_cluster_does_not_hide_other_rows(breaks: Break, site: Site,
     assert rows["member linux@us-east", "listener"]["result"] == "pass"
 
 
+@pytest.mark.full
 def test_rejected_credentials_are_not_an_outage(check: Check, served: ServedWorld) -> None:
     with served.fault("api_unauthorised", cluster=HOME):
         _, rows = check()
@@ -332,6 +337,7 @@ def test_unreachable_github_does_not_hide_cluster_rows(breaks: Break, result: st
     assert code == (Exit.CHECK_FAILED if "fail" in {row["result"] for row in rows.values()} else Exit.CHECK_UNKNOWN)
 
 
+@pytest.mark.full
 def test_table_is_complete_when_everything_is_down(site: Site, check: Check) -> None:
     baseline = set(check()[1])
     closed = f"http://127.0.0.1:{held_port()}"
@@ -352,6 +358,7 @@ def test_table_is_complete_when_everything_is_down(site: Site, check: Check) -> 
     assert all(row["text"] for row in rows.values())
 
 
+@pytest.mark.full
 def test_an_actions_service_that_refuses_us_names_the_permission(site: Site, check: Check) -> None:
     site.document["github"]["acme"]["actions_service"] = True
     with site.served.rule("POST .*/registration-token", 403, headers=WANTED):
@@ -362,6 +369,7 @@ def test_an_actions_service_that_refuses_us_names_the_permission(site: Site, che
     assert "github.acme.actions_service" in row["hint"]
 
 
+@pytest.mark.full
 def test_a_failing_actions_service_is_reported(site: Site, check: Check) -> None:
     site.document["github"]["acme"]["actions_service"] = True
     with site.served.rule(
@@ -372,6 +380,7 @@ def test_a_failing_actions_service_is_reported(site: Site, check: Check) -> None
     assert (row["result"], "YException: z" in row["text"]) == ("fail", True)
 
 
+@pytest.mark.full
 def test_unusable_web_tokens_or_certificate_fail_the_check(site: Site, check: Check) -> None:
     for web, expected in (
         ({"token_file": "nowhere"}, "can't read web token file"),
@@ -384,6 +393,7 @@ def test_unusable_web_tokens_or_certificate_fail_the_check(site: Site, check: Ch
         assert "web.token_file and web.tls" in row["hint"]
 
 
+@pytest.mark.full
 def test_address_in_use_is_reported(site: Site, check: Check) -> None:
     with socket.create_server(("127.0.0.1", site.port)):
         _, rows = check()
@@ -391,12 +401,14 @@ def test_address_in_use_is_reported(site: Site, check: Check) -> None:
     assert (row["result"], "in use" in row["text"]) == ("fail", True)
 
 
+@pytest.mark.full
 def test_unwritable_store_is_reported(site: Site, check: Check) -> None:
     site.document["store"] = {"sqlite": "/proc/arc-monitor/state.db"}
     _, rows = check()
     assert rows["surroundings", "store"]["result"] == "fail"
 
 
+@pytest.mark.full
 def test_output_is_a_table_or_yaml(site: Site, here: Callable[..., CommandResult]) -> None:
     with site.served.fault("api_forbidden", cluster=HOME, resource="events"):
         table = here("check", "--config", str(site.config))

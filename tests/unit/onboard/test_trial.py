@@ -91,6 +91,7 @@ def results(result):
     return {each["name"]: each["result"] for each in json.loads(result.out)["assumptions"]}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("url", ["https://github.com/acme", "https://github.example/acme"])
 def test_every_assumption_is_confirmed_and_nothing_is_left(here, tmp_path, monkeypatch, url):
     github = GitHub(tmp_path, monkeypatch, url)
@@ -165,6 +166,7 @@ CONTRADICTIONS = {
 }
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("names", "behave", "advice"), CONTRADICTIONS.values(), ids=CONTRADICTIONS)
 def test_contradiction_is_found_and_explained(here, github, names, behave, advice):
     behave(github)
@@ -190,6 +192,7 @@ def test_workflow_that_needs_a_runner_group_is_named_as_the_cause(here, github):
     assert (result.code, "With an empty runner_group" in result.out) == (Exit.CHECK_UNKNOWN, True)
 
 
+@pytest.mark.full
 def test_run_that_cannot_be_cancelled_does_not_keep_the_others_queued(here, github):
     def interrupt_with_two_runs(_request):
         if len(queued := github.state()[2]) == 2 and github.refuses == "^$":
@@ -203,6 +206,7 @@ def test_run_that_cannot_be_cancelled_does_not_keep_the_others_queued(here, gith
     assert github.state()[:2] == github.at_start[:2]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "at", ["POST .*/runner-groups ", "POST .*/sessions", "POST .*/dispatches", "POST .*/rerun", "PATCH "]
 )
@@ -213,6 +217,7 @@ def test_ctrl_c_cleans_up(here, github, at):
     assert github.state() == github.at_start
 
 
+@pytest.mark.full
 def test_leftovers_that_cannot_be_removed_are_named(here, github):
     github.refuses = r"DELETE .*/runner-groups/\d+ "
     result = here("trial", "--yes")

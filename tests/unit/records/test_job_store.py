@@ -107,6 +107,7 @@ async def test_pages_have_each_selected_row_once_newest_first():
         await JobLog(store).page(wanted, 2, "x")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("kind", ["sqlite", "kubernetes"])
 async def test_parts_with_the_longest_random_names_fit_into_both_stores(kind):
     clock, dice = FakeClock(), random.Random(1)  # noqa: S311 - no secret

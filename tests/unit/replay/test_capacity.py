@@ -74,6 +74,7 @@ def test_small_standby_gets_a_limit_that_really_meets_the_objective(source):
     assert "delays no jobs" in answer.warning
 
 
+@pytest.mark.full
 def test_standby_is_big_enough_only_with_the_margin():
     smallest, needed = (option.max_runners for option in capacity(history(), question()).losses[0].options[1:])
     verdicts = {0: "too-small", smallest - 1: "too-small", smallest: "tight", needed: "enough", None: "enough"}

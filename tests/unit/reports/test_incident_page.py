@@ -116,6 +116,7 @@ def test_hostile_names_stay_text(text: str) -> None:
     assert not {name for name in found.attributes if name.startswith("on")}
 
 
+@pytest.mark.full
 @given(st.text(max_size=80))
 def test_any_text_leaves_a_page_of_known_tags(text: str) -> None:
     intent = replace(samples.running(T), reason=text)

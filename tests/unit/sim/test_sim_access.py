@@ -36,6 +36,7 @@ async def narrow_app():
     return world, GitHub(world, minted["token"])
 
 
+@pytest.mark.full
 async def test_app_on_selected_repositories_sees_only_those():
     _, github = await narrow_app()
     for path in (LIST, "/installation/repositories"):

@@ -138,6 +138,7 @@ def test_missing_world_file_is_an_error(tmp_path: Path) -> None:
         read(tmp_path / "none.yaml")
 
 
+@pytest.mark.full
 def test_runs_standalone_with_remote_control(tmp_path: Path) -> None:
     with alone(str(described(tmp_path)), "--port", "0", "--folder", str(tmp_path / "files")) as (process, printed):
         far = printed["Remote control"]
@@ -177,6 +178,7 @@ def test_runs_standalone_with_remote_control(tmp_path: Path) -> None:
         assert process.wait(30) == 0
 
 
+@pytest.mark.full
 def test_invalid_file_gives_a_one_line_error(tmp_path: Path) -> None:
     path = described(tmp_path, "organizations: {}")
     ended = subprocess.run(

@@ -76,6 +76,7 @@ async def test_each_server_has_its_own_port() -> None:
             assert world.clusters[name].writes == ["DELETE /api/v1/namespaces/a/pods/b"]
 
 
+@pytest.mark.full
 async def test_down_region_refuses_connections_and_returns_on_the_same_port() -> None:
     async with served() as (world, places), client(places.clusters["eu"], "kube-token-eu", 2) as kube:
         assert (await kube("GET", "/version")).status == 200
@@ -240,6 +241,7 @@ async def test_session_lasts_as_long_as_its_listener_polls() -> None:
         await queue.close()
 
 
+@pytest.mark.full
 async def test_one_request_simulates_a_runner() -> None:
     port = held_port()
     world = build_world(time.time, pace=200.0, url=organization_url(port), interval=0)

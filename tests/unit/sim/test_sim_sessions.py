@@ -72,6 +72,7 @@ def test_a_conflict_shows_as_a_new_uid_under_the_same_name_and_nothing_else() ->
     assert runner_set["status"]["phase"] == "Running"
 
 
+@pytest.mark.full
 def test_every_start_leaves_one_event_for_an_hour() -> None:
     world, clock = started(layout="shared-group")
     _, loser = shared(world)

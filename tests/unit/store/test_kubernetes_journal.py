@@ -257,6 +257,7 @@ POOLS = st.sampled_from([("linux",), ("mac",), ("linux", "mac")])
 PLAN = st.lists(st.tuples(st.sampled_from(["move", "move", "count", "note"]), POOLS), min_size=1, max_size=4)
 
 
+@pytest.mark.full
 @given(PLAN, PLAN, st.integers(0, 2**32))
 @settings(max_examples=50, deadline=None)
 async def test_two_writers_in_any_order_lose_nothing(

@@ -109,6 +109,7 @@ async def test_history_is_limited_by_size(api: ManagementApi, store: KubernetesS
     assert len(packed) * 3 / 4 <= HISTORY_BYTES
 
 
+@pytest.mark.full
 async def test_ended_switches_are_limited_by_count_but_kept_for_a_day(store: KubernetesStore, clock: FakeClock) -> None:
     for epoch in range(1, SWITCHES_KEPT + 6):
         now = clock.now()
@@ -124,6 +125,7 @@ async def test_ended_switches_are_limited_by_count_but_kept_for_a_day(store: Kub
     assert (len(kept), kept[-1].id) == (SWITCHES_KEPT, "last")
 
 
+@pytest.mark.full
 async def test_long_answers_are_pruned_before_the_config_map_is_full(store: KubernetesStore, clock: FakeClock) -> None:
     """A ConfigMap holds one mebibyte; once it is full, no request could be submitted."""
     dice = random.Random(1)  # noqa: S311 - text that can't be packed
@@ -139,6 +141,7 @@ async def test_long_answers_are_pruned_before_the_config_map_is_full(store: Kube
     assert await store.request("r0") is None
 
 
+@pytest.mark.full
 async def test_answered_requests_are_limited_by_count(store: KubernetesStore, clock: FakeClock) -> None:
     for number in range(ANSWERED_KEPT + 3):
         clock.advance(1.0)

@@ -54,6 +54,7 @@ async def record(path: str, statuses: Iterator[Status], **bounds: float) -> None
     await one.close()
 
 
+@pytest.mark.full
 @given(st.lists(st.sampled_from(STORIES), min_size=1, max_size=12))
 @settings(max_examples=40, deadline=None)
 def test_a_frame_reads_the_same_whatever_was_written_before_it(stories: list[object]) -> None:
@@ -141,6 +142,7 @@ async def test_old_frames_are_pruned_by_whole_segments(path: str) -> None:
     assert newest - 1200.0 - 2 * SEGMENT_SECONDS <= kept[0] <= newest - 1200.0
 
 
+@pytest.mark.full
 def test_oldest_frames_are_pruned_when_the_file_grows_too_large(path: str) -> None:
     count, step = 400, 60.0
     asyncio.run(record(path, (STORIES[n % 2](T + step * n) for n in range(count)), max_size=100_000))

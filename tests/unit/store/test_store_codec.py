@@ -19,6 +19,7 @@ from monitor.store.codec import decode, encode
 STORED = (PoolState, Intent, HistoryEntry, Request, Pause, Proposal)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("kind", STORED)
 @settings(max_examples=25, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(data=st.data())
@@ -27,6 +28,7 @@ def test_any_value_is_read_back_as_it_was(kind: type[Any], data: st.DataObject) 
     assert decode(kind, encode(value)) == value
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("kind", STORED)
 @settings(max_examples=25, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(data=st.data())

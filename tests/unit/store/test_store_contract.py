@@ -415,6 +415,7 @@ async def test_history_is_bounded() -> None:
     assert [kept[0].at, kept[-1].at, len(kept)] == [KEPT + 4, 5.0, KEPT]
 
 
+@pytest.mark.full
 async def test_ended_switches_are_bounded_and_running_ones_are_all_kept() -> None:
     store = SqliteStore.in_memory(FakeClock())
     await store.begin(intent("a-running", ("mac",), created_at=0.0), [state("mac")])

@@ -66,6 +66,7 @@ def _killed_at_every_point(folder: Path, what: str) -> list[str]:
     return [str(folder / f"{point}.db") for point in range(len(list(folder.glob("*.db"))))]
 
 
+@pytest.mark.full
 @pytest.mark.anyio
 async def test_beginning_a_switch_is_atomic_despite_a_crash(tmp_path: Path) -> None:
     began = []
@@ -81,6 +82,7 @@ async def test_beginning_a_switch_is_atomic_despite_a_crash(tmp_path: Path) -> N
     assert began[-1] is True
 
 
+@pytest.mark.full
 @pytest.mark.anyio
 async def test_ending_a_switch_is_atomic_despite_a_crash(tmp_path: Path) -> None:
     over = []
@@ -336,6 +338,7 @@ async def test_failed_migration_changes_nothing(tmp_path: Path, monkeypatch: pyt
     await store.close()
 
 
+@pytest.mark.full
 def test_several_processes_may_be_the_first_to_open(tmp_path: Path) -> None:
     command = [sys.executable, "-c", OPEN_AT_ONCE, str(tmp_path / "state.db")]
     processes = [subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) for _ in range(4)]

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from threading import Event, Thread
 
+import pytest
 from support.machine import used
 
 
@@ -67,6 +68,7 @@ def test_it(number):
 """
 
 
+@pytest.mark.full
 def test_tests_of_one_group_share_a_worker(tmp_path: Path) -> None:
     """A version mismatch of xdist and pytest may silently break grouping, and everything heavy then runs twice."""
     (tmp_path / "test_grouped.py").write_text(GROUPED, "utf-8")

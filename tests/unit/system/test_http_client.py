@@ -60,6 +60,7 @@ def client(*routes: Route, base: str = "http://ghes.test/api/v3", timeout: float
     return HttpClient(base, timeout=timeout, app=app(*routes))
 
 
+@pytest.mark.full
 async def test_an_answer_leaves_nothing_to_the_garbage_collector() -> None:
     http = client()
     await http.request("GET", "/user")

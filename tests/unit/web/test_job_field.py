@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from support.cli.site import arc_monitor
 from support.web.job_lookup import ADDRESS, OPEN, RERUN, answering
 from support.web.site import serving
@@ -9,6 +10,7 @@ from support.web.site import serving
 from monitor.cli.options import Exit
 
 
+@pytest.mark.full
 def test_command_prints_the_daemons_answer_without_token_or_kubeconfig(tmp_path):
     with serving(OPEN, lookup=answering()) as site:
         said = arc_monitor("explain", ADDRESS, "--url", site.url, cwd=tmp_path)

@@ -161,6 +161,7 @@ def _assessment(bench: GateContractRig) -> Assessment:
     return replace(Scene().assessment, last_job_at={f"linux@{US}": bench.clock.now() + 1.0, f"linux@{EU}": None})
 
 
+@pytest.mark.full
 @given(
     edits=st.lists(
         st.builds(Edit, st.sampled_from(EDITS), st.sampled_from([EU, US]), st.integers(0, 12)), min_size=1, max_size=3

@@ -145,6 +145,7 @@ async def test_rollback_puts_the_list_of_the_standby_back(tmp_path, visibility):
     assert acme.github.groups.named("arc-us") == before
 
 
+@pytest.mark.full
 async def test_switch_reads_a_complete_long_list_three_times(tmp_path):
     acme = Organisation(tmp_path, "ghp_classic", more=1000)
     assert (await acme.switch()).outcome is Outcome.DONE

@@ -269,6 +269,7 @@ def all_images(draw: st.DrawFn) -> GateImage:
 all_accesses = st.builds(Access, visibilities, ids.map(lambda numbers: some(*sorted(numbers))))
 
 
+@pytest.mark.full
 @given(all_images(), all_accesses, canary_sets, ids)
 def test_opening_a_group_keeps_its_repositories(
     shown: GateImage, access: Access, canary: frozenset[str], hidden: frozenset[int]

@@ -285,6 +285,7 @@ ANYTHING = st.recursive(
 FIELDS = [*job(1, "queued", START)]
 
 
+@pytest.mark.full
 @settings(deadline=None)
 @given(fields=st.dictionaries(st.sampled_from(FIELDS), ANYTHING, max_size=6), action=st.text(max_size=20))
 def test_arbitrary_delivery_does_not_crash_the_feed(fields: Json, action: str) -> None:

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.anyio
 SMALL = Organisation(groups=2, runners=20, repositories=3, sentinels=1, app=False)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "plan",
     [
@@ -32,6 +33,7 @@ async def test_hour_costs_what_was_estimated(plan: Organisation, tmp_path: Path)
     assert hour == reckoned
 
 
+@pytest.mark.full
 async def test_changed_token_needs_only_a_new_token(tmp_path: Path) -> None:
     plan = replace(SMALL, app=True, sentinels=0)
     _, second = (await measure(plan, tmp_path, 2))[0]

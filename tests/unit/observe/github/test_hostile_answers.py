@@ -142,6 +142,7 @@ def spoilt(draw: st.DrawFn) -> tuple[str, bytes]:
     return path, json.dumps(body).encode()
 
 
+@pytest.mark.full
 @given(spoilt())
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 async def test_corrupted_response_does_not_crash_a_poll(case: tuple[str, bytes]) -> None:

@@ -223,6 +223,7 @@ async def test_repositories_share_the_runs_per_poll() -> None:
     assert {name: opened.count(name) for name in "abcd"} == dict.fromkeys("abcd", RUNS_PER_POLL // 4)
 
 
+@pytest.mark.full
 async def test_a_busy_repository_leaves_the_hourly_limit_to_everything_else() -> None:
     limit, timing = 1000, Timing(poll=30, freshness=90)
     busy = Repository(running=10, waiting=[1], limit=limit)

@@ -103,6 +103,7 @@ async def test_short_lists_of_runners_are_read_at_every_poll():
         assert (set(seen.runners), seen.runners_skipped, seen.gaps) == ({"g0", "g1", "g2"}, (), ())
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("runners", [[500, 0], [2500, 0], [50] * 40], ids=["500", "2500", "40 groups"])
 async def test_cost_does_not_grow_with_runners_while_clusters_answer(runners):
     assert (await Organisation(runners).cost(900))["runners"] <= 15
@@ -130,6 +131,7 @@ async def test_dead_region_is_read_at_every_poll_for_free():
     assert (await acme.poll(g0=Need.URGENT)).runners["g0"].offline == 2500
 
 
+@pytest.mark.full
 async def test_unreachable_cluster_that_still_works_keeps_to_its_share():
     acme = Organisation([2500, 0])
     assert (await acme.cost(900, g0=Need.URGENT))["runners"] <= within(budget.URGENT_RUNNERS, 900) + 25
@@ -137,6 +139,7 @@ async def test_unreachable_cluster_that_still_works_keeps_to_its_share():
     assert {("g0" in seen.runners, len(seen.gaps)) for seen in polls} == {(True, 0), (False, 1)}
 
 
+@pytest.mark.full
 async def test_groups_in_doubt_do_not_use_the_share_of_unreachable_clusters():
     acme = Organisation([1000, 1000])
     assert (await acme.cost(600, g1=Need.DOUBT))["runners"] <= within(budget.RUNNERS, 600) + 20
@@ -170,6 +173,7 @@ async def test_change_at_the_end_of_a_long_list_is_seen():
     assert (await acme.poll(int(LONG_EVERY / POLL))).groups["g0"].repositories[-1].id == 6000
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("lists", "entries"), [(3, 5000), (40, 50)])
 async def test_lists_that_change_with_every_push_keep_to_their_share(lists, entries):
     acme = Organisation([0] * lists, entries)

@@ -169,6 +169,7 @@ def test_expensive_file_is_given_up_and_counted_as_unresolved(text):
     assert pinned_group([text], "build", [CI]) is None
 
 
+@pytest.mark.full
 def test_mutated_files_raise_nothing():
     seed = """\
 on: {workflow_dispatch: {inputs: {g: {options: [a, b], default: a}}}, pull_request: }

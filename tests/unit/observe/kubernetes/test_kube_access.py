@@ -114,6 +114,7 @@ async def test_clusters_with_public_certificates_share_the_system_cas(desk: Tran
     assert (lax.check_hostname, lax.verify_mode) == (False, ssl.CERT_NONE)
 
 
+@pytest.mark.full
 def test_library_is_loaded_only_when_needed() -> None:
     code = "import sys, monitor.daemon.daemon, monitor.cli.main; sys.exit('kubernetes' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0

@@ -148,6 +148,7 @@ async def test_a_stream_that_does_not_begin_is_unreachable(desk: TransportFactor
         await lines_of(desk.open({"server": plain.url}, {"token": TOKEN}, HURRY))
 
 
+@pytest.mark.full
 async def test_a_stream_may_last_longer_than_a_request(desk: TransportFactory, plain: Server) -> None:
     plain.lines = asyncio.Queue()
     async with desk.open({"server": plain.url}, {"token": TOKEN}, HURRY).stream(PODS, {}) as stream:

@@ -94,12 +94,14 @@ def patient(monkeypatch):
     monkeypatch.setattr(listener_metrics, "STREAM_TIMEOUT", 600.0)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("names", [200, 300, 10_000])
 async def test_jobs_of_all_names_are_counted_in_the_first_poll(names):
     async with listener_with(names) as listener:
         assert await listener.poll() == listener.expected
 
 
+@pytest.mark.full
 async def test_memory_does_not_grow_with_the_page():
     async with listener_with(1000) as listener:
         await listener.poll()

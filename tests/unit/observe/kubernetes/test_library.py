@@ -13,11 +13,13 @@ def output_of(*statements):
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
 
+@pytest.mark.full
 def test_credentials_do_not_import_the_synchronous_client():
     unused = {"kubernetes.client", "kubernetes.aio.dynamic", "requests", "oauthlib"}
     assert output_of(OURS, "import sys", f"print(sorted({unused} & sys.modules.keys()))") == "[]"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "statements",
     [
