@@ -19,9 +19,9 @@ DEFECTS = (
         ("wrong cause",),
     ),
     Defect(
-        "A cluster that is down or unreachable pages, although another open cluster starts all jobs on time.",
-        {"B1b", "J1", "K1b", "1:67", "2:28"},
-        ("needless page", "needless alarm"),
+        "An unreachable cluster pages while the standby is open, if GitHub shows no job that could prove it.",
+        {"K1b"},
+        ("needless page",),
     ),
     Defect(
         "A restart of the daemon begins the wait for a page again.",
@@ -29,13 +29,8 @@ DEFECTS = (
         ("incident not told",),
     ),
     Defect(
-        "During an outage, a minute without the cluster's API replaces the incident's cause with 'Cluster is down'.",
-        {"E5b"},
-        ("wrong cause",),
-    ),
-    Defect(
         "Some jobs that GitHub lists are not counted, while their cluster shows no cause or all clusters have failed.",
-        {"D1c", "E5c", "P25", "P28", "W10"},
+        {"D1c", "E5c", "P25", "W10"},
         ("too low: queued", "too low: jobs delayed", "too low: job-minutes"),
     ),
     Defect(
@@ -47,11 +42,6 @@ DEFECTS = (
         "Jobs that wait for their own pod in a closed cluster leave the count of queued jobs before they time out.",
         {"K23"},
         ("too low: queued",),
-    ),
-    Defect(
-        "The state of a closed scale set counts the runners that ARC still asks for as queued jobs.",
-        {"K15", "8817:264"},
-        ("too high in explain: queued",),
     ),
 )
 
