@@ -108,11 +108,15 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     return seen if lasts else known
 
 
-def _may_be_restart(finding: Finding, queued_since: float, now: float) -> bool:
-    """Return whether a failure is still brief, and began long after the jobs that it would explain were queued."""
-    began = finding.since or 0.0
-    is_failure = finding.health is Health.FAILED and Trait.SYMPTOM not in finding.traits
-    return is_failure and now - began < _RESTART_TAKES < began - queued_since
+def _may_be_restart(finding: Finding, jobs: PoolJobs, status: Status) -> bool:
+    """Return whether a problem began long after the jobs were queued, and is still brief or does not hold them up."""
+    began, queued_since = finding.since or 0.0, jobs.waiting[0].since if jobs.waiting else status.at
+    if finding.health is Health.HEALTHY or Trait.SYMPTOM in finding.traits or began - queued_since <= _RESTART_TAKES:
+        return False
+    # An upgrade can recreate the listener for minutes, while the jobs wait for a free runner or a node as before.
+    if finding.code != JOBS_FAIL and jobs.service != Service.DOWN and waits_for_capacity(status, jobs):
+        return True
+    return finding.health is Health.FAILED and status.at - began < _RESTART_TAKES
 
 
 def waits_for_capacity(status: Status, jobs: PoolJobs) -> bool:
@@ -125,11 +129,10 @@ def waits_for_capacity(status: Status, jobs: PoolJobs) -> bool:
 
 def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs) -> Finding | None:
     assessment = status.assessment
-    queued_since = jobs.waiting[0].since if jobs.waiting else status.at
     of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
     verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
     findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
-    findings = [finding for finding in findings if not _may_be_restart(finding, queued_since, status.at)]
+    findings = [finding for finding in findings if not _may_be_restart(finding, jobs, status)]
     own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
     github = assessment.github(pool.connection)
     explained = own is not None and (own.reaction.switches or waits_for_capacity(status, jobs))

@@ -17,6 +17,9 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 WARM = NodesPart(spare=8)
 WINDOWS = NodesPart(runners=2, boot=(290.0, 310.0), pull=(470.0, 490.0))
+STAGGERED_JOBS = {f"job {number}": WorkflowJob(lasts=(7 * MINUTE + 10 * (number % 30),)) for number in range(90)}
+"""Three times the pool's limit. From the seventh minute on, one ends every ten seconds."""
+
 UNLISTED = REPOSITORIES[1]
 """A repository that is no sentinel."""
 
@@ -118,3 +121,27 @@ async def test_dead_listener_beside_a_working_cluster_pages_only_once_jobs_are_d
     await rig.begin(fault("runners_pending", cluster=AWAY))
     await rig.begin(run_of(4))
     await rig.run(5 * MINUTE, until=lambda _: rig.witness.pages)
+
+
+async def test_upgrade_that_recreates_the_listener_is_not_the_cause_of_a_full_pools_queue(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, STAGGERED_JOBS), REPOSITORIES[0]))
+    await rig.run(7 * MINUTE)
+    for _ in range(5):
+        await rig.begin(fault("listener_rollout", lasts=1.0, cluster=HOME, scale_set="linux"))
+        await rig.run(MINUTE)
+    assert "ListenerCrashLoop" in rig.codes()
+    assert {incident.code for _, incident in (await rig.reported()).incidents_shown()} <= {"", "AllBusy"}
+
+
+async def test_page_for_a_dead_listener_stays_open_when_its_earlier_jobs_start(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(fault("runners_pending", lasts=8 * MINUTE, cluster=HOME))
+    await rig.begin(run_of(2))
+    await rig.run(MINUTE)
+    await rig.begin(fault("listener_pending", cluster=HOME))
+    await rig.run(2 * MINUTE)
+    await rig.begin(run_of(4))
+    status = await rig.run(10 * MINUTE)
+    assert status.records.of("linux").queued == 4
+    assert any(page.resolved_at > status.at for page in rig.witness.pages)
