@@ -149,3 +149,9 @@ async def test_hour_with_several_faults_does_no_harm_and_is_reported_correctly(s
 @pytest.mark.parametrize("number", [56, 102], ids=["runner group", "variable"])
 async def test_region_whose_jobs_were_lost_in_its_outage_is_used_again(number, tmp_path):
     assert (await compare(hour(122804, number), tmp_path)).harm == []
+
+
+@pytest.mark.full
+@pytest.mark.anyio
+async def test_idle_pool_that_was_closed_with_another_does_not_keep_the_overflow_open(tmp_path):
+    assert (await compare(hour(122851, 188), tmp_path)).harm == []
