@@ -88,7 +88,9 @@ async def test_follower_without_data_sends_a_ticket_that_inhibits_nothing(instal
 
 
 async def test_without_a_leader_every_replica_sends_alerts(installation: Installation) -> None:
-    await notify(installation.process(), unled(samples.conflict()))
+    status = samples.conflict()
+    without_flows = replace(status, assessment=replace(status.assessment, flows={}))
+    await notify(installation.process(), unled(without_flows))
     assert installation.pushed == [("ArcMonitorSessionConflict", "page")]
     assert len(installation.incidents) == 1
 

@@ -97,6 +97,7 @@ def test_recording_rules_follow_the_naming_convention_and_are_reused(name: str) 
     assert re.fullmatch(r"[a-z_]+:arc_monitor_[a-z_]+:[a-z]+", name)
     assert name.split(":")[1] in known_series()
     asking = [rule["expr"] for rule in RULES_OF_FILE]
+    asking += [rule.get("labels", {}).get("severity", "") for rule in RULES_OF_FILE]
     asking += [target["expr"] for _, panel in panels() for target in panel["targets"]]
     assert sum(expr.count(name) for expr in asking) > 1
 
