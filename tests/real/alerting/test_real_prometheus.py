@@ -7,6 +7,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import count
 from typing import Any
@@ -32,7 +33,8 @@ def troubled(at: float) -> Status:
     for severity, cluster in zip(Severity, status.snapshot.clusters, strict=False):
         trouble = samples.finding("RegionDegraded", Subject(SubjectKind.CLUSTER, cluster), at, severity=severity)
         status = with_finding(status, trouble, since=at - 60.0)
-    return status
+    # While jobs are seen to start on time, no finding pages.
+    return replace(status, assessment=replace(status.assessment, flows={}))
 
 
 @contextmanager
