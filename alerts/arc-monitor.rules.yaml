@@ -455,8 +455,8 @@ groups:
         expr: time() - max by (installation, pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
         for: 0m
         labels:
-          # Only a ticket for drills, routine switches, switches after which no job ran, and planned ones that were rolled back.
-          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (eq $labels.outcome "incomplete") (and (ne $labels.kind "failover") (eq $labels.outcome "rolled-back")) }}ticket{{ else }}page{{ end }}'
+          # Only a ticket for drills, routine switches, and planned switches that were rolled back or after which no job ran.
+          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (ne $labels.outcome "abandoned")) }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
           description: >-

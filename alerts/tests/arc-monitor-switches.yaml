@@ -192,7 +192,7 @@ tests:
 - name: ArcMonitorSwitchIncomplete
   interval: 1m
   input_series:
-  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="linux-x64",kind="failover",outcome="rolled-back",job="arc-monitor",instance="a:9630"}
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="linux-x64",kind="failover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
   - series: arc_monitor_last_switch_end_timestamp_seconds{pool="other",kind="failover",outcome="done",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
@@ -206,18 +206,18 @@ tests:
         severity: page
         pool: linux-x64
         kind: failover
-        outcome: rolled-back
+        outcome: incomplete
       exp_annotations:
-        summary: 'linux-x64: failover unsuccessful (rolled-back)'
-        description: The failover of linux-x64 ended 10m 0s ago with the outcome "rolled-back". See its report for the remaining steps.
+        summary: 'linux-x64: failover unsuccessful (incomplete)'
+        description: The failover of linux-x64 ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
     alertname: ArcMonitorSwitchIncomplete
-- name: 'ArcMonitorSwitchIncomplete: routine switches and those without proof are tickets'
+- name: 'ArcMonitorSwitchIncomplete: routine switches and planned moves without proof are tickets'
   interval: 1m
   input_series:
-  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="a",kind="failover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="a",kind="switchover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
   - series: arc_monitor_last_switch_end_timestamp_seconds{pool="b",kind="switchover",outcome="abandoned",job="arc-monitor",instance="a:9630"}
     values: _x9 600x90
@@ -232,11 +232,11 @@ tests:
     - exp_labels:
         severity: ticket
         pool: a
-        kind: failover
+        kind: switchover
         outcome: incomplete
       exp_annotations:
-        summary: 'a: failover unsuccessful (incomplete)'
-        description: The failover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
+        summary: 'a: switchover unsuccessful (incomplete)'
+        description: The switchover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=a
     - exp_labels:

@@ -330,11 +330,11 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
 def severity_of_end(end: SwitchEnd) -> Severity:
     """Return the severity of a switch that did not succeed, as in the Prometheus rule.
 
-    A switch may end unverified just because no job arrived, and a planned one that was rolled back has changed nothing.
+    A planned switch may end unverified just because no job arrived, and one that was rolled back has changed nothing.
     If jobs are queued, their own finding pages.
     """
-    undone = end.outcome is Outcome.ROLLED_BACK and end.kind is not SwitchKind.FAILOVER
-    return Severity.TICKET if end.kind in _ROUTINE or end.outcome is Outcome.INCOMPLETE or undone else Severity.PAGE
+    harmless = end.kind is not SwitchKind.FAILOVER and end.outcome is not Outcome.ABANDONED
+    return Severity.TICKET if end.kind in _ROUTINE or harmless else Severity.PAGE
 
 
 def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:

@@ -116,7 +116,7 @@ async def test_ticket_that_becomes_an_outage_pages_once_and_is_resolved(tmp_path
 @pytest.mark.parametrize(
     ("kind", "outcome", "severity"),
     [
-        (SwitchKind.FAILOVER, Outcome.INCOMPLETE, "ticket"),
+        (SwitchKind.FAILOVER, Outcome.INCOMPLETE, "page"),
         (SwitchKind.RESUME, Outcome.ROLLED_BACK, "ticket"),
         (SwitchKind.FAILOVER, Outcome.ROLLED_BACK, "page"),
         (SwitchKind.SWITCHOVER, Outcome.ABANDONED, "page"),
