@@ -52,10 +52,22 @@ class LoggedRig(ScenarioRig):
         others, witness = super().seams(proxy), DirectClient(RECEIVERS, timeout=10.0, app=self.witness.receive)
         return Seams(others.kube, lambda url, *more: witness if url == RECEIVERS else others.http(url, *more))
 
+    def make_daemon(self, *parts, **more):
+        daemon = super().make_daemon(*parts, **more)
+        run_cycle = daemon._run_cycle
+
+        # During a switch, one call of ``cycle`` publishes several states, and users may see any of them.
+        async def run_witnessed_cycle() -> Status:
+            status = await run_cycle()
+            await daemon._components.notifier.settle()
+            self.witness.see(status)
+            return status
+
+        daemon._run_cycle = run_witnessed_cycle
+        return daemon
+
     async def cycle(self) -> Status:
         status = await super().cycle()
-        await self.daemon._components.notifier.settle()
-        self.witness.see(status)
         self._chronicle.look()
         return status
 
