@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from monitor.assess.blocked_jobs import blocked_since
 from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
-from monitor.assess.runner_losses import losses_of, still_losing
+from monitor.assess.runner_losses import losses_of, lost_in_outage, still_losing
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import Demand, Flow, FlowState
 from monitor.model.github import QueuedJobs
@@ -136,6 +136,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
         held=member.held,
         losses=losses_of(view, member),
+        lost_in_outage=lost_in_outage(view, member),
         losing=still_losing(view, member),
         blocked=blocked_since(view, member),
         needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,

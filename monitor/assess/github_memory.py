@@ -14,6 +14,7 @@ from monitor.assess.memory import (
     NO_SCALE_SET,
     GroupMemory,
     Memory,
+    OfflineRunner,
     ScaleSetMemory,
     extend,
 )
@@ -21,6 +22,7 @@ from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet, Member
 from monitor.model.flow import JobCounts, Tally, ranged
 from monitor.model.github import GitHubObservation, JobFeed, RunnerCounts, ScaleSetReading, folded
+from monitor.model.losses import KEPT_FOR
 
 
 def group_key(connection: str, group: str) -> tuple[str, str]:
@@ -121,7 +123,27 @@ def _fold_group(was: GroupMemory, counts: RunnerCounts, at: float, max_gap: floa
         idle=ranged(None if first else was.idle, counts.online - counts.working, at, IDLE_FOR),
         newest_id=newest_id,
         registered_at=at if newest_id > was.newest_id and not first else was.registered_at,
+        offline_jobs={
+            runner: was.offline_jobs.get(runner) or OfflineRunner(runner_set, at)
+            for runner_set, runners in counts.lost.items()
+            for runner in runners
+        },
+        abandoned=_abandoned(was, counts, at),
     )
+
+
+_SHORT_JOB = 60.0
+"""Longest job, in seconds, for which GitHub may list a working runner as offline throughout."""
+
+
+def _abandoned(was: GroupMemory, counts: RunnerCounts, at: float) -> tuple[OfflineRunner, ...]:
+    """Return the runners whose job has ended while they were offline. Until then, a runner can still come back."""
+    ended = (
+        runner
+        for runner_id, runner in was.offline_jobs.items()
+        if runner_id not in counts.busy_ids and runner_id not in counts.online_ids and at - runner.since > _SHORT_JOB
+    )
+    return tuple(runner for runner in (*was.abandoned, *ended) if at - runner.since <= KEPT_FOR)
 
 
 OWNERS_KEPT = 3600.0

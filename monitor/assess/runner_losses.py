@@ -7,7 +7,8 @@ from collections.abc import Sequence
 
 from monitor.assess.shares import CLEARLY, at_least
 from monitor.assess.view import MemberView, View
-from monitor.model.flow import WINDOW
+from monitor.model.flow import FAILED_WITHIN, WINDOW
+from monitor.model.kubernetes import owners_of
 from monitor.model.losses import LossCause, LossState, RunnerLoss
 
 SEVERAL = 3
@@ -42,6 +43,17 @@ def losses_of(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
 def _stored(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
     known = view.snapshot.observer.lost_jobs
     return known.losses.get(member.name, ()) if known else ()
+
+
+def lost_in_outage(view: View, member: MemberView) -> tuple[float, ...]:
+    """Return when each runner went offline that was lost while its cluster was down, which only GitHub can show."""
+    down_at = view.memory.flows[member.name].outcomes.down_at
+    if down_at is None:
+        return ()
+    name = member.member.scale_set.casefold()
+    own = (runner for runner in member.group_memory.abandoned if name in owners_of(runner.runner_set))
+    # After a brief outage, GitHub may notice only later that a runner is gone.
+    return tuple(runner.since for runner in own if runner.since <= down_at + FAILED_WITHIN)
 
 
 def still_losing(view: View, member: MemberView) -> bool:

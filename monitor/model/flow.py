@@ -352,6 +352,7 @@ class Flow:
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
         held: jobs that have a runner and wait for their own pod. They are part of ``backlog``, not of ``running``.
         losses: the runners that it has lost with their job in the last hours; ``losing`` if that keeps happening.
+        lost_in_outage: when each runner went offline that lost its job while the cluster was down.
         blocked: when each unassigned job that only this member can take was queued, oldest first.
         needed: whether a job of the last day could go to this member, and not to every other one of its pool.
     """
@@ -383,6 +384,7 @@ class Flow:
     held: int = 0
     losses: tuple[RunnerLoss, ...] = ()
     losing: bool = False
+    lost_in_outage: tuple[float, ...] = ()
     blocked: tuple[float, ...] = ()
     needed: bool = False
 

@@ -216,7 +216,8 @@ class IncidentTracker:
             lost = add_known(lost, _failed_by_cause(harm, step))
         counts = zip_longest(before.runners_lost, _runners_lost(members, incident.started_at, status), fillvalue=0)
         runners_lost = tuple(map(max, counts))
-        if without_runner := max(cut_off, sum(runners_lost)):
+        # The search, the clusters and GitHub's list of runners may all show the same jobs.
+        if without_runner := max(cut_off, sum(runners_lost), _lost_in_outage(members, incident.started_at, status)):
             lost = max(lost or 0, without_runner)
         waits = [now - job.since for job in waiting]
         return Impact(
@@ -311,6 +312,12 @@ def _runners_lost(members: Iterable[Member], since: float, status: Status) -> Lo
     """Return the runners that these scale sets have lost since a time."""
     flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
     return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= since)
+
+
+def _lost_in_outage(members: Iterable[Member], since: float, status: Status) -> int:
+    """Return how many jobs these scale sets have lost since a time because their cluster was down."""
+    flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
+    return sum(offline_at >= since for flow in flows for offline_at in flow.lost_in_outage)
 
 
 def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentState:
