@@ -4,9 +4,9 @@ from dataclasses import replace
 
 from monitor.assess.blocked_jobs import blocked_since
 from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
-from monitor.assess.runner_losses import losses_of, lost_in_outage, still_losing
+from monitor.assess.runner_losses import losses_of, lost_in_outage, offline_with_job, still_losing, surplus_runners
 from monitor.assess.view import MemberView, View
-from monitor.model.flow import Demand, Flow, FlowState
+from monitor.model.flow import Backlog, Demand, Flow, FlowState
 from monitor.model.github import QueuedJobs
 from monitor.model.service import Service
 from monitor.model.signal import Path
@@ -28,6 +28,13 @@ def queued(queue: QueuedJobs, member: MemberView, now: float) -> str:
 def as_sentence(clause: str) -> str:
     """Return a clause as a sentence. It must not begin with a name, which would be capitalised."""
     return f"{clause[:1].upper()}{clause[1:].rstrip('.')}."
+
+
+def queued_count(view: View, member: MemberView, backlog: Backlog) -> int:
+    """Return how many jobs of a backlog are queued, without the lost ones for which ARC still wants a runner."""
+    queue = view.queues.get(member.name)
+    listed = min(backlog.count, queue.count) if queue else 0
+    return max(backlog.count - surplus_runners(view, member), listed)
 
 
 def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
@@ -105,7 +112,9 @@ def reported_flow(view: View, member: MemberView) -> Flow:
     """Return the member's flow for reports and decisions; needs the findings of all rules."""
     flow, queue, jobs = view.flows[member.name], view.queues.get(member.name), tally_of(member)
     memory = view.memory.flows[member.name]
-    counts = [one.count for one in (queue, flow.backlog) if one is not None]
+    counts = [queue.count] if queue else []
+    if flow.backlog:
+        counts.append(queued_count(view, member, flow.backlog))
     waits = [flow.backlog.waited] if flow.backlog else []
     if queue is not None and queue.count and queue.oldest_at is not None:
         waits.append(max(0.0, view.now - queue.oldest_at))
@@ -132,6 +141,9 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         backlog=flow.backlog,
         queued=queue.count if queue else None,
         queued_at=queue.created or (queue.oldest_at,) if queue and queue.oldest_at is not None else (),
+        shared_queue=member.shared_queue.created if member.shared_queue else (),
+        shared_count=member.shared_queue.count if member.shared_queue else 0,
+        surplus=surplus_runners(view, member) if flow.backlog else 0,
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
         held=member.held,
@@ -149,7 +161,7 @@ def _demand(member: MemberView) -> Demand | None:
         return None
     current, counts = [one for one in member.runner_sets if not one.deleting], member.counts
     wanted, running = sum(one.desired for one in current), sum(one.running + one.held for one in current)
-    lost = sum(len(counts.lost.get(one.name, ())) for one in member.runner_sets) if counts and counts.lost else 0
+    lost = offline_with_job(member)
     busy = counts.working if counts else None
     demand = Demand.of(member.at, wanted, running, busy, warm=own.min_runners, limit=own.max_runners)
     return replace(demand, lost=lost) if lost else demand

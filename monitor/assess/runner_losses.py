@@ -26,6 +26,9 @@ MOST = 0.5
 LASTING = 600.0
 """Seconds for which most jobs must have been lost, if there are too few of them to be sure of their share."""
 
+_OFFLINE_WITHIN = 150.0
+"""Seconds after an eviction by which GitHub lists the runner as offline, with the pod's grace period and a poll."""
+
 _ENDS_SERIES = 6
 """Normal ends in a row that show that most jobs are no longer lost; otherwise their probability is below 2 %."""
 
@@ -54,6 +57,23 @@ def lost_in_outage(view: View, member: MemberView) -> tuple[float, ...]:
     own = (runner for runner in member.group_memory.abandoned if name in owners_of(runner.runner_set))
     # After a brief outage, GitHub may notice only later that a runner is gone.
     return tuple(runner.since for runner in own if runner.since <= down_at + FAILED_WITHIN)
+
+
+def offline_with_job(member: MemberView) -> int:
+    """Return how many of a member's runners GitHub lists as offline, although they have a job."""
+    if member.counts is None or not member.counts.lost:
+        return 0
+    return sum(len(member.counts.lost.get(runner_set.name, ())) for runner_set in member.runner_sets or ())
+
+
+def surplus_runners(view: View, member: MemberView) -> int:
+    """Return how many of the missing runners may stand for no queued job.
+
+    ARC wants a runner for each job until GitHub reports its end. For a lost job, that can take ten minutes.
+    """
+    unended = (loss for loss in losses_of(view, member) if loss.state is LossState.SEEN)
+    just_lost = sum(view.now - loss.at <= _OFFLINE_WITHIN for loss in unended)
+    return max(offline_with_job(member), just_lost) + member.memory.just_ended
 
 
 def still_losing(view: View, member: MemberView) -> bool:

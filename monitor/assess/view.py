@@ -236,6 +236,7 @@ class MemberView:
         elsewhere: those with its name in another runner group.
         listeners: the listener that the controller uses first, then orphans; None if not read.
         queue: waiting jobs that it may take, without those that may be another pool's backlog; None if not read.
+        shared_queue: the same, with the jobs that were queued for another member, going by the time of a failover.
             ``counts`` are the runners of its group.
         quick: all its runners have started quickly for days, so ``pending_after`` is shorter than configured.
             The pool then fails over within 100 s of a region outage (``tests/e2e/test_start_times.py``).
@@ -271,6 +272,7 @@ class MemberView:
     listeners: tuple[ListenerView, ...] | None = None
     runner_sets: tuple[RunnerSet, ...] | None = None
     queue: QueuedJobs | None = None
+    shared_queue: QueuedJobs | None = None
     counts: RunnerCounts | None = None
     actions_service: ScaleSetReading | None = None
     served: ScaleSetMemory = field(default_factory=ScaleSetMemory)

@@ -181,6 +181,7 @@ def _member(
         gate = GateState.OPEN  # without a token the gate is never read, but a job has come through it
     thresholds = member_thresholds(fleet.thresholds, remembered.starts, usual)
     own_queue = observation.member_queues.get(member.name) if observation else None
+    queue = own_queue or reported.waiting(member.scale_set)
     listeners = None
     if readable and matched.listeners is not None:
         listeners = tuple(
@@ -212,7 +213,8 @@ def _member(
         elsewhere=matched.elsewhere if readable else (),
         listeners=listeners,
         runner_sets=matched.runner_sets if readable else None,
-        queue=_meant_for(member, state, own_queue or reported.waiting(member.scale_set)),
+        queue=_meant_for(member, state, queue),
+        shared_queue=None if queue is None or queue.contested else queue,
         counts=reported.counts(member.gate.group),
         actions_service=reported.reading(member),
         served=memory.scale_sets.get(member.at_github, NO_SCALE_SET),
@@ -257,7 +259,7 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
         found = (routing[member.member.gate.connection].candidates(asked).pools for asked in queue.contested)
         others = frozenset[str]().union(*found) - {member.pool.name}
         own = QueuedJobs(queue.label, queue.own, queue.own_oldest_at) if others & at_work else queue
-        return replace(member, queue=own, competing_pools=others)
+        return replace(member, queue=own, shared_queue=own, competing_pools=others)
 
     return tuple(map(settled, members))
 

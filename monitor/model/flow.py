@@ -277,6 +277,7 @@ class Backlog:
         requested: False if the listener works, has room, and asks for no runner for them.
         missing: those of them for which the cluster wants a runner. Only these are certainly not another member's.
         missing_since: since when none of these runners has started or made progress.
+        arrived_at: by when their jobs had arrived, oldest first, as far as the runners' ages show that.
     """
 
     source: Path
@@ -288,6 +289,7 @@ class Backlog:
     requested: bool = True
     missing: int = 0
     missing_since: float = 0.0
+    arrived_at: tuple[float, ...] = ()
 
 
 def at_limit(wanted: int, limit: int | None) -> bool:
@@ -348,6 +350,9 @@ class Flow:
         from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
         backlog: the jobs that are known to be queued for it. ``waiting`` also has those that GitHub may never offer.
         queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
+        shared_queue: when each job that GitHub lists for its labels was queued, also those of its peers and those
+            that may never run. Of a long list it is a sample, and ``shared_count`` is the length.
+        surplus: missing runners that may stand for no queued job, because their job was lost or has just ended.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
         held: jobs that have a runner and wait for their own pod. They are part of ``backlog``, not of ``running``.
@@ -379,6 +384,9 @@ class Flow:
     backlog: Backlog | None = None
     queued: int | None = None
     queued_at: tuple[float, ...] = ()
+    shared_queue: tuple[float, ...] = ()
+    shared_count: int = 0
+    surplus: int = 0
     demand: Demand | None = None
     installed_as: tuple[str, str] | None = None
     held: int = 0

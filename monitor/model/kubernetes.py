@@ -247,6 +247,7 @@ class RunnerSet:
         deleting: it is being deleted, after a changed template for instance, and exists until its last job has ended.
         queued_since: when the oldest job without a running runner arrived, as of ``counted_at``; None unless runners
             have been missing for a while and were read one by one.
+        queued_after: seconds after ``queued_since`` at which the newest of these jobs arrived, oldest first.
         held: runners with a job whose own pod has not started (kubernetes container mode). They count as ``pending``.
         job_started_at: while some are held, when the steps of a job last began. Taking a job is no start then.
         held_since: when the pod of each held job was created.
@@ -271,6 +272,7 @@ class RunnerSet:
     job_started_at: float | None = None
     held_since: tuple[float, ...] = ()
     busy_since: float | None = None
+    queued_after: tuple[float, ...] = ()
 
 
 NEWEST_ARC = (0, 15)

@@ -364,6 +364,7 @@ class PoolJobs:
     Attributes:
         service: the state of its active members, a value of ``service.Service``.
         waiting: the queued and the stranded jobs, oldest first. There may be more.
+        by_member: the same jobs as each member's readings show them. The next cycle takes their ages from here.
         queue_known: whether a source would show a queued job.
         held_up: names of the members whose jobs are queued for too long, are stranded or fail; the open ones first.
         searched: whether the search for stranded jobs has covered everything, so that their number is exact.
@@ -380,6 +381,7 @@ class PoolJobs:
     searching: frozenset[str] = frozenset()
     running: int | None = None
     limit: int | None = None
+    by_member: tuple[UnfinishedJob, ...] = ()
 
     @property
     def queued(self) -> int | None:

@@ -223,7 +223,8 @@ class IncidentTracker:
         return Impact(
             delayed=max(before.delayed, seen.started_late, sum(seconds > DELAYED_AFTER for seconds in waits)),
             longest_wait=max(before.longest_wait, *waits, 0.0),
-            job_seconds=before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits),
+            # A job may turn out to be older than it seemed, for example after a restart of the daemon.
+            job_seconds=max(before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits), sum(waits)),
             lost=lost,
             queued=len(waiting),
             stranded=sum(len(harm.jobs.stranded) for harm in harms),

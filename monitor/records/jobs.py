@@ -12,12 +12,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
 
+from monitor.assess.flow import SEVERAL_JOBS
 from monitor.decide.stranded_jobs import shut_members, strands
 from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
-from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
+from monitor.model.records import DELAYED_AFTER, UNKNOWN_JOBS, PoolJobs, UnfinishedJob
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.switch import Intent, LeftBehind, PoolState, StrandedJob
@@ -90,9 +91,12 @@ def record_jobs(
         runners: the result of ``runners_of``.
     """
     stranding: dict[str, list[Intent]] = defaultdict(list)
-    for switch in filter(strands, switches):
-        for name in switch.pools:
+    canaries = Counter[str]()
+    for switch in switches:
+        for name in switch.pools if strands(switch) else ():
             stranding[name].append(switch)
+        for name in switch.canaries:
+            canaries[name] += (assessment.last_job_at.get(name) or 0.0) < switch.created_at
     reruns: dict[str, list[RescuedRun]] = defaultdict(list)
     # A job that had started waits anew, like any other. A run that was given up is in no queue.
     for debt in (debt for debt in owed if not debt.run.lost and not debt.run.given_up):
@@ -101,14 +105,19 @@ def record_jobs(
     for name, pool in fleet.pools.items():
         state = states.get(name)
         opened = open_clusters(assessment, pool, state)
-        sources = _Sources(fleet, pool, assessment, state, opened, stranding[name], runners or {})
+        sources = _Sources(fleet, pool, assessment, state, opened, stranding[name], runners or {}, canaries)
         records[name] = sources.record(before.get(name, UNKNOWN_JOBS), reruns[name])
     return records
 
 
 @dataclass(frozen=True, slots=True)
 class _Sources:
-    """What one cycle knows about a pool; ``switches`` are those that may have stranded its jobs."""
+    """What one cycle knows about a pool.
+
+    Attributes:
+        switches: those that may have stranded its jobs.
+        canaries: number of the daemon's own test jobs that have not started, by member.
+    """
 
     fleet: Fleet
     pool: Pool
@@ -117,6 +126,7 @@ class _Sources:
     open: tuple[str, ...]
     switches: Sequence[Intent]
     runners: Mapping[str, Runners]
+    canaries: Counter[str]
 
     def record(self, before: PoolJobs, reruns: Sequence[RescuedRun]) -> PoolJobs:
         opened = [member for member in self.pool.members if member.cluster in self.open]
@@ -128,6 +138,7 @@ class _Sources:
         waiting = sorted([*left_behind, *again, *queued[len(again) :]], key=_since)
         if blocked := self._blocked(waiting):
             waiting = sorted([*waiting, *blocked], key=_since)
+        waiting = self._completed_from_list(waiting)
         lost = [job for job in named if job.state is JobState.LOST]
         flows = [self._flow(member) for member in opened]
         counts = (_busy(self._flow(member), self.runners.get(member.name)) for member in self.pool.members)
@@ -137,6 +148,7 @@ class _Sources:
         return PoolJobs(
             service=min((flow.service for flow in flows), key=_WORST_FIRST.index, default=Service.UNKNOWN),
             waiting=tuple(waiting),
+            by_member=tuple(sorted([*left_behind, *queued], key=_since)),
             lost=tuple(lost),
             queue_known=any(map(shows_queue, flows)),
             held_up=tuple(one.name for one in members if self._held_up(one, waiting, before)),
@@ -230,21 +242,41 @@ class _Sources:
         # GitHub does not show which scale set has a queued job, so all members that can take it report it. What only
         # the list shows is booked to the member that reports the most.
         longest = max(members, key=self._listed)
-        listed = self._listed(longest)
+        flow, listed = self._flow(longest), self._listed(longest)
         accounted_for = sum(self._may_be_listed(job, longest) for job in left_behind) + sum(in_cluster.values())
         for member in members:
             own = named[member.name] + in_cluster[member.name]
             if member is longest:
                 # The oldest jobs of the list are taken to be those of the other members, which keeps the ages low.
-                times = _queue_times(self._flow(member), listed)[accounted_for - own :]
+                times = _queue_times(flow.queued_at, flow.queued or 0)[accounted_for - own : listed]
                 ages = self._ages(member, own, max(0, listed - accounted_for), times, before)
             else:
-                # Each member's list leaves out the jobs that are likely to be another's, so it may have further ones.
-                further = sorted((self._listed_times(member) - self._listed_times(longest)).elements())
-                ages = self._ages(member, own, max(0, len(further) - own), further, before)
+                ages = self._ages(member, own, 0, (), before)
             # The oldest ones are those with a name, which are in the record already.
             for since in ages[named[member.name] :]:
                 yield UnfinishedJob(member.name, self._state(member, since), since)
+
+    def _completed_from_list(self, recorded: list[UnfinishedJob]) -> list[UnfinishedJob]:
+        """Return the recorded jobs, with the number and the ages that GitHub's list shows for the whole pool.
+
+        Each member leaves out the listed jobs that may be a peer's, so together they can miss some. Which job is which
+        is unknown, but the third-oldest job of the pool has waited at least as long as the third-oldest listed one.
+        """
+        behind = [member for member in self.pool.members if self._flow(member).shared_queue and self._is_behind(member)]
+        if not recorded or not behind:
+            return recorded
+        member = max(behind, key=lambda one: (one.cluster in self.open, self._flow(one).shared_count))
+        flow, oldest, delays = self._flow(member), recorded[0].since, self.fleet.delays
+        # Jobs from before the backlog began may never run.
+        begin = min((oldest, *(at for one in behind for at in self._flow(one).queued_at[:1]))) - delays.overtaken_by
+        end = self.assessment.at - delays.demand_lag
+        times = [max(at, oldest) for at in _queue_times(flow.shared_queue, flow.shared_count) if begin <= at <= end]
+        further = [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[len(recorded) :]]
+        aged = [
+            job._replace(since=min(job.since, since)) if job.member == member.name and job.found is None else job
+            for job, since in zip(recorded, times, strict=False)
+        ]
+        return sorted([*aged, *recorded[len(aged) :], *further], key=_since)
 
     def _blocked(self, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
         """Return the jobs that GitHub assigns to no open member. They may include those that are recorded for it."""
@@ -260,6 +292,11 @@ class _Sources:
         member that lacks 3 runners. Then 2 of them are on another stopped member, and must not be counted there again.
         """
         missing = {member.name: self._missing(member) for member in members}
+        # A listed job confirms only one missing runner, although all members have it in their lists.
+        for member in members:
+            if _needs_confirming(flow := self._flow(member)):
+                elsewhere = sum(missing.values()) - missing[member.name]
+                missing[member.name] = min(missing[member.name], max(0, flow.shared_count - elsewhere))
         # A member that lacks no runner at all may be unreadable, so it says nothing about the jobs booked to it.
         misplaced = sum(max(0, named[name] - lacking) for name, lacking in missing.items() if lacking)
         counts = {}
@@ -267,7 +304,9 @@ class _Sources:
             unnamed = max(0, missing[member.name] - named[member.name])
             named_elsewhere = min(misplaced, unnamed) if self._flow(member).service in _STOPPED else 0
             misplaced -= named_elsewhere
-            counts[member.name] = 0 if self._has_no_others(member) else unnamed - named_elsewhere
+            # GitHub shows a job that waits for its own pod as running, so no search for queued jobs finds it.
+            held = min(unnamed, self._flow(member).held)
+            counts[member.name] = held if self._has_no_others(member) else unnamed - named_elsewhere
         return counts
 
     def _missing(self, member: Member) -> int:
@@ -275,8 +314,7 @@ class _Sources:
         flow, now = self._flow(member), self.assessment.at
         if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
             return 0  # without a listener and a controller, the number of runners is never corrected
-        # ARC also lacks the runner of a job that has just ended, so a first reading counts only if GitHub agrees.
-        if flow.service in KEEPS_UP or (flow.service is Service.FULL and not flow.backlog.waited):
+        if _needs_confirming(flow):
             return min(flow.backlog.missing, flow.queued or 0)
         # For a moment after an outage, ARC still asks for the runners of jobs that were lost or re-run long ago.
         if flow.queued is not None and self._just_recovered(member):
@@ -285,7 +323,9 @@ class _Sources:
             job.freed_at for job in self._found() if job.member == member.name and job.freed_at and not job.may_start
         )
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
-        return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
+        # A canary that is left on a closed member is no user's job, and needs no re-run.
+        canaries = 0 if member.cluster in self.open else self.canaries[member.name]
+        return max(0, flow.backlog.missing - cancelled - flow.surplus - canaries)
 
     def _just_recovered(self, member: Member) -> bool:
         verdict = self.assessment.member(member.name)
@@ -302,14 +342,26 @@ class _Sources:
 
     def _listed(self, member: Member) -> int:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
+        # A job that was queued a moment ago may be starting on any member, and the list is some seconds old.
+        listed = _queued_by(self._flow(member), self.assessment.at - self.fleet.delays.demand_lag)
+        return listed if listed and self._is_behind(member) else 0
+
+    def _is_behind(self, member: Member) -> bool:
+        """Return whether a member may have jobs that it does not start in time."""
         flow = self._flow(member)
         # After a variable has moved, a working member keeps the jobs that name its scale set (scenario J2b).
         if member.cluster in self.open or (member.gate.variable and flow.service is Service.FULL):
-            counts = flow.service in BEHIND or flow.state in _HARMED
-        else:
-            counts = flow.service in _STOPPED and member.name in self._searching()
-        # A job that was queued a moment ago may be starting on any member, and the list is some seconds old.
-        return _queued_by(flow, self.assessment.at - self.fleet.delays.demand_lag) if counts else 0
+            return flow.service in BEHIND or flow.state in _HARMED or self._gets_no_jobs()
+        return flow.service in _STOPPED and member.name in self._searching()
+
+    def _gets_no_jobs(self) -> bool:
+        """Return whether several listed jobs are delayed, and no open member has started one since they were queued."""
+        flows = (self._flow(member) for member in self.pool.members if member.cluster in self.open)
+        delayed_before = self.assessment.at - DELAYED_AFTER
+        return all(
+            sum((flow.started_at or 0.0) < at <= delayed_before for at in flow.queued_at) >= SEVERAL_JOBS
+            for flow in flows
+        )
 
     def _may_be_listed(self, job: UnfinishedJob, member: Member) -> bool:
         """Return whether a job with a name may be in a member's list. Another's is not if it is older than them all."""
@@ -317,10 +369,6 @@ class _Sources:
         return (
             job.member == member.name or job.found is None or job.found.since >= oldest - self.fleet.delays.demand_lag
         )
-
-    def _listed_times(self, member: Member) -> Counter[float]:
-        """Return when the listed jobs of a member were queued. In a shared list, that tells them apart."""
-        return Counter(_queue_times(self._flow(member), self._listed(member)))
 
     def _ages(
         self, member: Member, in_cluster: int, only_listed: int, times: Sequence[float], before: PoolJobs
@@ -349,15 +397,19 @@ class _Sources:
             return []
         backlog, now = self._flow(member).backlog, self.assessment.at
         oldest = now - backlog.waited if backlog else now
-        earlier = [max(job.since, oldest) for job in before.waiting if job.member == member.name]
+        earlier = [max(job.since, oldest) for job in before.by_member if job.member == member.name]
         still_waiting = earlier[-count:]
         new = [now] * (count - len(still_waiting))
-        # The wait of the oldest job is measured, and replaces the assumption.
-        return [oldest, *[*still_waiting, *new][1:]]
+        # What was measured replaces the assumption: the wait of the oldest job, and the ages of the missing runners.
+        assumed = [oldest, *[*still_waiting, *new][1:]]
+        measured = backlog.arrived_at[-count:] if backlog else ()
+        return [max(oldest, min(pair)) for pair in zip_longest(assumed, measured, fillvalue=now)]
 
     def _state(self, member: Member, since: float) -> JobState:
         """Return the state of a job without a name. The search usually finds a stranded one long before this."""
-        stuck = member.cluster not in self.open and self._flow(member).service is Service.STALLED
+        flow = self._flow(member)
+        # A job that waits for its own pod has a runner, and times out by itself.
+        stuck = member.cluster not in self.open and flow.service is Service.STALLED and not flow.held
         return JobState.STRANDED if stuck and self.assessment.at - since >= self._queue_age(member) else JobState.QUEUED
 
     def _held_up(self, member: Member, jobs: Iterable[UnfinishedJob], before: PoolJobs) -> bool:
@@ -376,6 +428,15 @@ def _since(job: UnfinishedJob) -> float:
     return job.since
 
 
+def _needs_confirming(flow: Flow) -> bool:
+    """Return whether missing runners count only if GitHub lists jobs for them.
+
+    In a working scale set, some are always missing for a moment, because ARC still wants those of the ended jobs.
+    """
+    waited = flow.backlog.waited if flow.backlog else 0.0
+    return (flow.service in KEEPS_UP and waited < DELAYED_AFTER) or (flow.service is Service.FULL and not waited)
+
+
 def _state_of(job: StrandedJob, now: float) -> JobState | None:
     """Return the state of a job that a search has found; None if it has left the queue or is no longer needed."""
     unresolvable = job.status == "completed" and job.has_obstacle_in_run and not job.automatic
@@ -392,16 +453,16 @@ def _queued_by(flow: Flow, time: float) -> int:
     return queued * bisect_right(times, time) // len(times) if times else queued
 
 
-def _queue_times(flow: Flow, count: int) -> list[float]:
-    """Return since when each of the jobs that GitHub lists has waited at the latest.
+def _queue_times(sample: Sequence[float], count: int) -> list[float]:
+    """Return since when each of the ``count`` jobs in one of GitHub's lists has waited at the latest.
 
     Of a long list only every n-th time is kept. A job between two samples gets the later one.
     """
-    times, count = flow.queued_at, min(count, MOST_JOBS)
-    if not times or not flow.queued:
+    if not sample:
         return []
-    step = math.ceil(flow.queued / len(times))
-    return [times[index] for number in range(count) if (index := math.ceil(number / step)) < len(times)]
+    step = math.ceil(count / len(sample))
+    indexes = (math.ceil(number / step) for number in range(min(count, MOST_JOBS)))
+    return [sample[index] for index in indexes if index < len(sample)]
 
 
 def _busy(flow: Flow, runners: Runners | None) -> int | None:

@@ -6,7 +6,6 @@ of them is in memory at a time.
 """
 
 import asyncio
-import heapq
 import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
@@ -63,6 +62,9 @@ PAGE = 250
 
 MOST_PAGES = 40
 EXAMPLES = 3
+_MOST_ARRIVALS = 100
+"""Most queued jobs of one set whose arrival is kept. The older ones count as having arrived with the first of these."""
+
 _MOST_REASONS = 10
 _INIT_ERROR = "Init:Error"
 """As ``kubectl get pods`` shows it."""
@@ -242,14 +244,13 @@ class RunnerTally:
                 key = (runner.phase, "other reasons")
             self.counts.setdefault(key, _Count()).add(runner)
 
-    def queued_since(self) -> float | None:
-        """Return when the oldest job without a running runner arrived; None if all runners run.
+    def queued_at(self) -> list[float]:
+        """Return when each job without a running runner arrived, oldest first.
 
         ARC creates a runner for each job, and GitHub gives the oldest job to whichever runner starts first. So the
         queued jobs are the newest ones, whichever runners are stuck.
         """
-        missing = len(self.created) - self.phases["Running"]
-        return heapq.nlargest(missing, self.created)[-1] if missing > 0 else None
+        return sorted(self.created)[self.phases["Running"] :]
 
     def on_their_way(self, pods: Collection[str], progress: str) -> None:
         """Count these pods, unless they are already running, under the reason ``progress``."""
@@ -326,7 +327,7 @@ class _Known:
         flicker_since: the same, but runners may have been complete in between for up to ``FLICKER`` seconds.
         missing_at: newest poll in which runners were missing.
         read_at: when its runners were last read, even if the read failed.
-        tally: its runners then; None if they could not be read. ``queued_since`` follows from them.
+        tally: its runners then; None if they could not be read. ``queued_at`` follows from them.
         crashed_at: when one of them had crashed; ``crashing_since`` is when the first of those runners was created. ARC
             replaces a runner after its sixth failure, and the new one has none at first.
         explained_at: when ``troubles`` were determined; ``explained`` is how many runners were missing then, and
@@ -340,7 +341,7 @@ class _Known:
     missing_at: float = -math.inf
     read_at: float = -math.inf
     tally: RunnerTally | None = None
-    queued_since: float | None = None
+    queued_at: Sequence[float] = ()
     crashed_at: float = -math.inf
     crashing_since: float = math.inf
     explained_at: float = -math.inf
@@ -378,7 +379,7 @@ class _Known:
 
     def count(self, tally: RunnerTally, now: float) -> None:
         """Add a new count of its runners."""
-        self.tally, self.queued_since = tally, tally.queued_since()
+        self.tally, self.queued_at = tally, tally.queued_at()
         if tally.crashed:
             found = tally.counts.get(("Pending", POD_FAILED)) or _Count()  # none if it was counted with other reasons
             found.since = min(found.since, self.crashing_since if self.crashes(now) else math.inf)
@@ -405,10 +406,16 @@ class _Known:
         return replace(one, current=total, pending=pending, running=running, failed=failed, counted=True)
 
     def aged(self, one: RunnerSet) -> RunnerSet:
-        """Return the set with the arrival of its oldest queued job, if it was read after runners went missing."""
+        """Return the set with the arrival of its queued jobs, if it was read after runners went missing."""
         if self.tally is None or self.missing_since is None or self.read_at <= self.missing_since:
             return one
-        return replace(one, queued_since=self.queued_since, counted_at=self.read_at, busy_since=self.busy_since)
+        return replace(
+            one,
+            queued_since=self.queued_at[0] if self.queued_at else None,
+            queued_after=tuple(at - self.queued_at[0] for at in self.queued_at[-_MOST_ARRIVALS:]),
+            counted_at=self.read_at,
+            busy_since=self.busy_since,
+        )
 
 
 class RunnerReader:
@@ -561,7 +568,7 @@ async def _read_job_starts(reader: Reader, watched: Sequence[tuple[RunnerSet, _K
 
     ARC records no start of a job. A runner's creation is no substitute, since it may have waited minutes for its pod.
     """
-    lacking = [(one, known, known.tally.busy) for one, known in watched if known.tally and known.queued_since]
+    lacking = [(one, known, known.tally.busy) for one, known in watched if known.tally and known.queued_at]
     for one, known, busy in [entry for entry in lacking if entry[2]][:MOST_SETS]:
         query = Query(PART, list_reader.PODS, _CONTAINER_STARTS, _pods_of(one, "Running").params, PAGE, MOST_PAGES)
         pods = (await reader.part(query, (one.namespace,))).items or ()
@@ -589,7 +596,7 @@ def not_running(one: RunnerSet, pods: Sequence[Runner], now: float) -> RunnerSet
     # A dead runner was created for an earlier job, so its age is no job's queue time.
     if not (created := [pod.created_at for pod in pods if pod.reason not in DEAD_RUNNER]):
         return corrected
-    return replace(corrected, queued_since=min(one.queued_since or math.inf, *created), counted_at=now)
+    return replace(corrected, queued_since=min(one.queued_since or math.inf, *created), queued_after=(), counted_at=now)
 
 
 def _key(one: RunnerSet) -> Key:

@@ -6,7 +6,7 @@ import pytest
 from support import samples
 from support.samples.healthy import queued
 
-from monitor.model.flow import Demand, Flow, FlowState
+from monitor.model.flow import Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.records import PoolJobs
 from monitor.model.rescue import OwedRun, RescuedRun, RescueStage
@@ -40,8 +40,8 @@ def record(flows, state=BOTH_OPEN, found=(), before=None, at=NOW, owed=(), parti
         pytest.param({EAST: flow(3), WEST: flow(2)}, 5, id="missing runners add up"),
         pytest.param({EAST: flow(3, queued=9), WEST: flow(2, queued=9)}, 9, id="GitHub lists a job for both"),
         pytest.param({EAST: flow(0, service=Service.SERVING, queued=3)}, 0, id="ghost jobs"),
-        pytest.param({EAST: flow(2, service=Service.SERVING, queued=1)}, 1, id="a job has just ended"),
-        pytest.param({EAST: flow(5, queued=0, demand=Demand(NOW, 5, lost=4))}, 1, id="runners of lost jobs"),
+        pytest.param({EAST: flow(2, 5.0, Service.SERVING, queued=1, shared_count=1)}, 1, id="a job has just ended"),
+        pytest.param({EAST: flow(5, queued=0, surplus=4)}, 1, id="runners of lost jobs"),
         pytest.param({EAST: flow(3 * MOST_JOBS)}, MOST_JOBS, id="bounded"),
     ],
 )
