@@ -106,13 +106,13 @@ class PendingRows:
             del self._rows[row.runner]
         return finished
 
-    def drop_unnamed(self, pool: str, cluster: str) -> None:
-        """Remove a member's rows that name no job."""
-        self._rows = {
-            runner: waiting
-            for runner, waiting in self._rows.items()
-            if (row := waiting.pending.row).run_id or (row.pool, row.cluster) != (pool, cluster)
-        }
+    def drop_unnamed(self, pool: str, cluster: str) -> list[JobRow]:
+        """Remove a member's rows that name no job, and return them."""
+        rows = (waiting.pending.row for waiting in self._rows.values())
+        unnamed = [row for row in rows if not row.run_id and (row.pool, row.cluster) == (pool, cluster)]
+        for row in unnamed:
+            del self._rows[row.runner]
+        return unnamed
 
     def due(self, connection: str, now: float, running: Collection[Run | None]) -> dict[Run, list[str]]:
         """Return the runs to read, each with its rows' runners: those with a lost job first, then the newest.

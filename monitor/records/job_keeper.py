@@ -214,7 +214,9 @@ class JobKeeper:
         doubtful = {(pending.row.pool, pending.row.cluster) for pending in self._pending if not pending.row.run_id}
         for pool, cluster_name in doubtful:
             if status.assessment.flows.get(member_name(pool, cluster_name), UNKNOWN_FLOW).service is Service.STALLED:
-                self._pending.drop_unnamed(pool, cluster_name)
+                # They may also have run jobs that their listener could not report, so the log has a gap.
+                ends = [row.at for row in self._pending.drop_unnamed(pool, cluster_name)]
+                writer.add_gaps([LogGap(min(ends) - REPORTED_WITHIN, max(ends), GapReason.DROPPED, cluster_name)])
         writer.add(self._pending.take_finished(self._clock.now()))
 
     async def _read_runs(self, connection: str, github: RunReports, running: set[Run | None]) -> None:
