@@ -160,6 +160,13 @@ TABLE: tuple[Row, ...] = (
         _ON_FAILURE,
         shed=True,
     ),
+    Row(
+        _DOWN,
+        "a job has been queued for `queue_age`, and is not just waiting for a busy runner or a new node",
+        lambda it: it.flow.overdue and not (it.flow.at_limit or it.flow.progressing),
+        _ON_FAILURE,
+        urgency=_PAGE,
+    ),
     Row(_DOWN, "otherwise", _always, _ON_FAILURE),
     Row(
         _STALLED + _SLOW,
