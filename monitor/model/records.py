@@ -263,6 +263,8 @@ class JobIncident:
         failed_over_to: the targets of its finished failovers; ``overflowed_to`` those of its overflows.
         cause_remains: whether the cause was still there when its jobs were last seen to run.
         cause_gone_at: when it was closed, if it stayed mitigated after it was resolved.
+        paged_at: when its ``severity`` became a page, which it then stays.
+        page_ended: whether its jobs have run again since then, and have not needed a person again.
     """
 
     id: str
@@ -282,6 +284,8 @@ class JobIncident:
     overflowed_to: tuple[str, ...] = ()
     cause_remains: bool = False
     cause_gone_at: float | None = None
+    paged_at: float | None = None
+    page_ended: bool = False
 
     @property
     def resolved(self) -> bool:
@@ -309,9 +313,14 @@ class JobIncident:
         return self.state in {IncidentState.ONGOING, IncidentState.UNKNOWN}
 
     @property
+    def is_paging(self) -> bool:
+        """Whether a person was needed, and its jobs have not been seen to run since."""
+        return self.jobs_wait and self.severity is Severity.PAGE and not self.page_ended
+
+    @property
     def is_urgent(self) -> bool:
         """Whether its jobs are held up now, and need a person."""
-        return self.state is IncidentState.ONGOING and self.severity is Severity.PAGE
+        return self.state is IncidentState.ONGOING and self.is_paging
 
 
 @dataclass(frozen=True, slots=True)

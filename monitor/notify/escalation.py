@@ -32,20 +32,20 @@ class _Page:
     """What the on-call engineer knows about one incident.
 
     Attributes:
-        delayed: whether jobs were delayed.
         has_command: whether a command was offered that lets jobs run.
         no_command_since: the time since which only a repair helps; None otherwise.
         paged_for_repair: whether that was paged already; a flapping standby pages once.
+        incidents: ids of the incidents whose jobs were delayed. Alerts with the same name and cluster share a page.
         kept_until: until when the severity is kept without alerts to support it.
     """
 
     escalation: int
     severity: Severity
     paged_at: float
-    delayed: bool = False
     has_command: bool = False
     no_command_since: float | None = None
     paged_for_repair: bool = False
+    incidents: frozenset[str] = frozenset()
     kept_until: float = 0.0
 
 
@@ -107,9 +107,10 @@ class Escalations:
             urgent = [alert for alert in alerts if alert.severity is severity]
             page = self._pages.setdefault(group, _Page(0, severity, now))
             has_news = (group, severity) in news
-            is_delayed = any(alert.incident in delayed for alert in urgent)
-            if _escalate(page, urgent, now, delayed=is_delayed, has_news=has_news) and not has_news:
-                triggers.append(AlertUpdate(min(urgent, key=urgency), now))
+            delaying = {alert.incident for alert in urgent if alert.incident in delayed}
+            unreported = [alert for alert in urgent if alert.incident in delaying - page.incidents]
+            if _escalate(page, urgent, now, delaying=delaying, has_news=has_news) and not has_news:
+                triggers.append(AlertUpdate(min(unreported or urgent, key=urgency), now))
         numbered = tuple(replace(update, alert=self.numbered(update.alert)) for update in (*updates, *triggers))
         self._pages = {
             group: page for group, page in self._pages.items() if group in incidents or now < page.kept_until
@@ -124,17 +125,20 @@ class Escalations:
         return replace(alert, escalation=page.escalation)
 
 
-def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, delayed: bool, has_news: bool) -> bool:
+def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, delaying: set[str], has_news: bool) -> bool:
     """Update a page from its incident's most severe alerts; return whether the incident has become worse."""
     severity = urgent[0].severity
     rise = LOUDNESS.index(severity) - LOUDNESS.index(page.severity)
     if rise > 0 or (rise < 0 and now >= page.kept_until):
-        page.severity, page.no_command_since = severity, None
-        page.delayed = page.has_command = page.paged_for_repair = False
+        page.severity, page.no_command_since, page.incidents = severity, None, frozenset()
+        page.has_command = page.paged_for_repair = False
     worse = rise > 0
     if severity is Severity.PAGE:
-        worse |= delayed and not page.delayed and now - page.paged_at >= SAME_PAGE
-        page.delayed |= delayed
+        if delaying - page.incidents:
+            # The first delay may be what the page has just announced. A further incident is always news, unless this
+            # process is still confirming what an earlier one has sent.
+            worse |= now >= page.kept_until if page.incidents else now - page.paged_at >= SAME_PAGE
+            page.incidents |= delaying
         worse |= _lost_its_command(page, urgent, now, has_news=has_news)
     if worse:
         page.escalation, page.paged_at = page.escalation + 1, now

@@ -162,11 +162,10 @@ class IncidentTracker:
         # While one pool is held up, the waiting jobs of all its pools count.
         waiting = [job for name in pools for job in _affected(jobs[name], now)] if own else []
         advanced = replace(
-            _with_switches(incident, followed, status),
+            _with_switches(self._with_urgency(incident, own, status), followed, status),
             open_pools=pools,
             updated_at=now,
             impact=self._impact(incident, own, waiting, members, len(lost), step, status),
-            severity=self._severity(incident, own, status),
         )
         if own:
             return with_confirmed_cause(_ongoing(advanced, own, status), members, status)
@@ -185,13 +184,23 @@ class IncidentTracker:
         members = (member for pool in pools for member in pool.members if member.cluster in incident.clusters)
         return [member for member in members if (member.pool, member.cluster) not in taken]
 
-    def _severity(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> Severity:
-        """Return ``PAGE`` once a person has been needed, so that the page does not end while jobs still wait."""
-        if incident.severity is Severity.PAGE or not needs_operator(status, harms):
+    def _with_urgency(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> JobIncident:
+        """Return the incident as a page once a person is needed. That lasts for as long as jobs wait.
+
+        A relapse pages only if it needs a person too. Often the pool is just full while it works off its backlog.
+        """
+        if incident.is_paging:
+            return incident
+        has_paged = incident.severity is Severity.PAGE
+        if not needs_operator(status, harms):
             self._urgent_since.pop(incident.id, None)
-            return incident.severity
-        lasted = status.at - self._urgent_since.setdefault(incident.id, status.at)
-        return Severity.PAGE if lasted >= URGENT_AFTER else incident.severity
+            return replace(incident, page_ended=has_paged)
+        if has_paged:
+            return replace(incident, page_ended=False)
+        if status.at - self._urgent_since.setdefault(incident.id, status.at) < URGENT_AFTER:
+            return incident
+        del self._urgent_since[incident.id]
+        return replace(incident, severity=Severity.PAGE, paged_at=status.at)
 
     def _impact(
         self,
@@ -355,6 +364,9 @@ def _explains(incident: JobIncident, harm: Harm, now: float) -> bool:
         return same
     if harm.clusters[0] not in incident.clusters:
         return False
+    # A problem of the whole cluster also holds up the jobs that were waiting there already.
+    if harm.cause.wide and incident.jobs_wait:
+        return True
     vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
     return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)
 

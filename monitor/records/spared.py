@@ -5,7 +5,7 @@ from monitor.model.member_name import MemberName, member_name
 from monitor.model.records import DELAYED_AFTER, JOBS_FAIL, PoolJobs
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.status import Status
-from monitor.model.verdict import Finding, GateState, Health, Severity, SubjectKind
+from monitor.model.verdict import Finding, GateState, Health, SubjectKind
 
 _STARTS_JOBS = KEEPS_UP | {Service.FULL, Service.SLOW}
 
@@ -24,7 +24,7 @@ def is_spared(status: Status, pool: str, jobs: PoolJobs | None = None) -> bool:
     if state is None or pool not in status.fleet.pools or jobs.older_than(DELAYED_AFTER, status.at):
         return False
     # A page lasts as long as its incident, and does not end whenever the last delayed job starts.
-    paging = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.jobs_wait)
+    paging = (one for one in status.records.incidents if one.is_paging)
     if any(pool in incident.open_pools for incident in paging):
         return False
     opened = [member_name(pool, cluster) for cluster in state.open]

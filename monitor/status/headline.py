@@ -109,7 +109,7 @@ def _in_words_of(incident: JobIncident, general: HeadlineDoc, status: Status) ->
 def _attention(found: HeadlineDoc, status: Status) -> str:
     """Return the urgency. While jobs wait it is at least that of their incident, which the pager has too."""
     waiting = [incident for incident in _ongoing(status) if incident.impact.queued]
-    if any(incident.severity is Severity.PAGE for incident in waiting):
+    if any(incident.is_urgent for incident in waiting):
         return NOW
     if found.attention == NOW and _only_spared_pools(status):
         return WORKING_HOURS
