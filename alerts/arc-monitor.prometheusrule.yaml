@@ -352,7 +352,7 @@ spec:
       expr: time() - max by (installation, pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
       for: 0m
       labels:
-        severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (ne $labels.outcome "abandoned")) }}ticket{{ else }}page{{ end }}'
+        severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (ne $labels.outcome "abandoned")) (printf "arc_monitor_switch_lacked_jobs{installation=%q,pool=%q}" $labels.installation $labels.pool | query) }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
         description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $value | humanizeDuration }} ago with the outcome "{{ $labels.outcome }}". See its report for the remaining steps.

@@ -456,7 +456,8 @@ groups:
         for: 0m
         labels:
           # Only a ticket for drills, routine switches, and planned switches that were rolled back or after which no job ran.
-          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (ne $labels.outcome "abandoned")) }}ticket{{ else }}page{{ end }}'
+          # Also for a failover to a healthy cluster that has had no job to run.
+          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (ne $labels.outcome "abandoned")) (printf "arc_monitor_switch_lacked_jobs{installation=%q,pool=%q}" $labels.installation $labels.pool | query) }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
           description: >-

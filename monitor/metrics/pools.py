@@ -6,7 +6,7 @@ from monitor.metrics.exposition import Samples, gauge
 from monitor.model.fleet import HOSTED, Pool
 from monitor.model.status import Status
 from monitor.model.verdict import Decision, DecisionKind
-from monitor.records.spared import is_spared
+from monitor.records.unaffected import is_unaffected, only_lacked_jobs
 from monitor.status.pools import cooldown_until, start_times
 
 VALUES = ", ".join(f"{kind.value} {kind.word}" for kind in DecisionKind)
@@ -37,6 +37,11 @@ WANTED = gauge(
 CAN_WAIT = gauge(
     "switch_can_wait",
     "1 for a pool that needs a switch, while another cluster starts its jobs on time. Its alerts are then tickets.",
+    "pool",
+)
+LACKED_JOBS = gauge(
+    "switch_lacked_jobs",
+    "1 for a pool whose last switch is unverified only because no job arrived in time. Its alert is then a ticket.",
     "pool",
 )
 BLOCK = gauge("block", "1 for each condition that is blocking a needed switch.", "pool", "code")
@@ -110,8 +115,10 @@ def samples(status: Status) -> Samples:
             yield DRILL_SUCCESS(state.pool, value=state.drill_passed_at)
     for decision in status.decisions.values():
         yield from _decided(decision)
-        if decision.wanted and is_spared(status, decision.pool):
+        if decision.wanted and is_unaffected(status, decision.pool):
             yield CAN_WAIT(decision.pool, value=1)
+    ends = status.ends.newest.items()
+    yield from (LACKED_JOBS(name, value=1) for name, end in ends if only_lacked_jobs(status, name, end))
     yield from (TAKEOVER(name, one.fails, one.outcome, value=1) for name, one in status.takeovers.items())
     yield from _waiting(status)
 

@@ -41,7 +41,7 @@ from monitor.records.alert_names import (
     severity_of,
     slug_of,
 )
-from monitor.records.spared import is_spared
+from monitor.records.unaffected import is_unaffected, only_lacked_jobs
 from monitor.records.urgency import LATE, SEVERAL, rerun_step
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
@@ -177,7 +177,7 @@ def alerts_of(
         if name := alert_of_decision(decision):
             expires_at = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
-            urgent = decision.wanted and not decision.back and not is_spared(status, decision.pool)
+            urgent = decision.wanted and not decision.back and not is_unaffected(status, decision.pool)
             alert = replace(_of_decision(name, decision, labels, expires_at, urgent=urgent), action=approval)
             add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
     for alert in (
@@ -228,7 +228,8 @@ def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Al
 def _unsuccessful_switches(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
     for pool, end in status.ends.newest.items():
         if end.outcome is not Outcome.DONE and now - end.at < REMEMBERED:
-            yield _incomplete(end, pool, labels)
+            severity = Severity.TICKET if only_lacked_jobs(status, pool, end) else severity_of_end(end)
+            yield _incomplete(end, pool, severity, labels)
 
 
 def _at_page(alert: Alert, page_url: str) -> Alert:
@@ -344,8 +345,8 @@ def severity_of_end(end: SwitchEnd) -> Severity:
     return Severity.TICKET if end.kind in _ROUTINE or harmless else Severity.PAGE
 
 
-def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
-    own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": severity_of_end(end)}
+def _incomplete(end: SwitchEnd, pool: str, severity: Severity, labels: Mapping[str, str]) -> Alert:
+    own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": severity}
     kind = kind_name(end.kind)
     title, sentence = (
         text.format(Kind=kind.capitalize(), kind=kind, pool=pool, took=duration(end.took))

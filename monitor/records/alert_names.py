@@ -11,7 +11,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.text import listed
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, Finding, Health, Severity, SubjectKind, Verdict
-from monitor.records.spared import spares_its_pools
+from monitor.records.unaffected import affects_no_pool
 
 CODES = frozenset(rule.code for rule in RULES)
 
@@ -191,7 +191,7 @@ def severity_of(finding: Finding, status: Status) -> Severity:
         return Severity.PAGE
     if _stops_a_pool_without_failover(finding, status):
         return finding.severity
-    if finding.severity is Severity.PAGE and (moved_to(finding, status.running) or spares_its_pools(finding, status)):
+    if finding.severity is Severity.PAGE and (moved_to(finding, status.running) or affects_no_pool(finding, status)):
         return Severity.TICKET
     verdict = status.assessment.verdicts.get(finding.subject)
     if finding.severity is Severity.PAGE and _awaits_first_job(finding, status):

@@ -11,7 +11,7 @@ from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Decision, Health, Severity
 from monitor.records.alert_names import NOT_NEEDED, severity_of
 from monitor.records.causes import Harm, waits_for_capacity
-from monitor.records.spared import is_spared
+from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import kind_name, opening_step
 
 SEVERAL = 3
@@ -33,7 +33,7 @@ def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
 
 def _blocked_or_broken(status: Status, harm: Harm) -> bool:
     """Return whether a pool's switch waits for an operator, or its confirmed cause is worth a page."""
-    if is_spared(status, harm.pool.name, harm.jobs):
+    if is_unaffected(status, harm.pool.name, harm.jobs):
         return False
     decision, finding = status.decisions.get(harm.pool.name), harm.finding
     if decision is not None and decision.needs_operator and NOT_NEEDED.isdisjoint(one.code for one in decision.blocks):

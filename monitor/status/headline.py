@@ -35,7 +35,7 @@ from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
 from monitor.records.overview import open_incidents
-from monitor.records.spared import is_spared
+from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity
@@ -111,19 +111,19 @@ def _attention(found: HeadlineDoc, status: Status) -> str:
     waiting = [incident for incident in _ongoing(status) if incident.impact.queued]
     if any(incident.is_urgent for incident in waiting):
         return NOW
-    if found.attention == NOW and _only_spared_pools(status):
+    if found.attention == NOW and _all_pools_unaffected(status):
         return WORKING_HOURS
     limit = status.fleet.thresholds.queue_age
     late = any(status.records.of(name).older_than(limit, status.at) for one in waiting for name in one.open_pools)
     return WORKING_HOURS if late and found.attention == NO_ATTENTION else found.attention
 
 
-def _only_spared_pools(status: Status) -> bool:
+def _all_pools_unaffected(status: Status) -> bool:
     """Return whether a cluster has failed, but the others start the jobs of every pool on time."""
     failed = any(status.assessment.member(member.name).health is Health.FAILED for member in status.fleet.members)
     if not failed or _automation_stopped(status) or any(record.for_operator for record in status.records.jobs.values()):
         return False
-    return all(is_spared(status, name) for name in status.fleet.pools)
+    return all(is_unaffected(status, name) for name in status.fleet.pools)
 
 
 def _ongoing(status: Status) -> list[JobIncident]:

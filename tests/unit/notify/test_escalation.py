@@ -10,6 +10,8 @@ from support.alerting.receivers import NOW
 from support.e2e.paged import RECEIVER, PagerRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
+from monitor.model.job_place import JobState
+from monitor.model.records import PoolJobs, Records, UnfinishedJob
 from monitor.model.request import Request, Verb
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Outcome, SwitchKind
@@ -116,7 +118,7 @@ async def test_ticket_that_becomes_an_outage_pages_once_and_is_resolved(tmp_path
 @pytest.mark.parametrize(
     ("kind", "outcome", "severity"),
     [
-        (SwitchKind.FAILOVER, Outcome.INCOMPLETE, "page"),
+        (SwitchKind.FAILOVER, Outcome.INCOMPLETE, "ticket"),
         (SwitchKind.RESUME, Outcome.ROLLED_BACK, "ticket"),
         (SwitchKind.FAILOVER, Outcome.ROLLED_BACK, "page"),
         (SwitchKind.SWITCHOVER, Outcome.ABANDONED, "page"),
@@ -131,6 +133,15 @@ def test_severity_of_a_switch_that_did_not_succeed(kind: SwitchKind, outcome: Ou
     end = SwitchEnd("s-1", kind, outcome, ("linux-x64",), NOW, 300.0)
     (alert,) = alerts_of(replace(samples.all_healthy(), ends=SwitchTotals((end,), {"linux-x64": end})), {}, NOW)
     assert alert.severity == severity
+
+
+def test_unverified_failover_pages_if_jobs_are_delayed_or_the_queue_is_unknown() -> None:
+    end = SwitchEnd("s-1", SwitchKind.FAILOVER, Outcome.INCOMPLETE, ("linux-x64",), NOW, 300.0)
+    status = replace(samples.all_healthy(), ends=SwitchTotals((end,), {"linux-x64": end}))
+    job = UnfinishedJob("linux-x64@east-1", JobState.QUEUED, status.at - 90)
+    delayed = replace(status, records=Records(jobs={"linux-x64": PoolJobs("idle", (job,))}))
+    unknown = replace(status, snapshot=replace(status.snapshot, github={}))
+    assert [alert.severity for case in (delayed, unknown) for alert in alerts_of(case, {}, NOW)] == ["page", "page"]
 
 
 @pytest.mark.full

@@ -1,0 +1,77 @@
+"""Decide whether a pool's jobs run on time despite a problem in one of its clusters, which is then a ticket."""
+
+from monitor.decide.overflow import RUNNING_JOBS
+from monitor.model.fleet import Member
+from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import MemberName, member_name
+from monitor.model.records import DELAYED_AFTER, JOBS_FAIL, PoolJobs
+from monitor.model.status import Status, SwitchEnd
+from monitor.model.switch import Outcome
+from monitor.model.text import HOUR
+from monitor.model.verdict import Finding, GateState, Health, SubjectKind
+
+
+def is_unaffected(status: Status, pool: str, jobs: PoolJobs | None = None) -> bool:
+    """Return whether an open member of a pool works, and no job is delayed or fails.
+
+    Args:
+        status: of this cycle.
+        pool: name of the pool.
+        jobs: the pool's record, for a ``status`` that does not have it yet.
+    """
+    jobs, assessment, state = jobs or status.records.of(pool), status.assessment, status.pools.get(pool)
+    if state is None or pool not in status.fleet.pools or jobs.older_than(DELAYED_AFTER, status.at):
+        return False
+    # A page lasts as long as its incident, and does not end whenever the last delayed job starts.
+    paging = (one for one in status.records.incidents if one.is_paging)
+    if any(pool in incident.open_pools for incident in paging):
+        return False
+    opened = [member_name(pool, cluster) for cluster in state.open]
+    if any(finding.code == JOBS_FAIL for name in opened for finding in assessment.member(name).findings):
+        return False
+    working = [name for name in opened if _starts_jobs(status, name)]
+    if any(assessment.flows[name].queued is not None for name in working):
+        return True
+    # Only GitHub's queue shows the jobs that wait for a cluster which is down. Without it, the others must have none.
+    others = [member for member in status.fleet.pools[pool].members if member.name not in working]
+    return bool(working and others) and all(_is_unused(status, member) for member in others)
+
+
+def _is_unused(status: Status, member: Member) -> bool:
+    """Return whether an unreachable member has started no job for an hour, and has registered no runner for one."""
+    flow, github = status.assessment.flows.get(member.name), status.snapshot.github.get(member.gate.connection)
+    runners = (github.runners or {}).get(member.gate.group) if github else None
+    if flow is None or flow.demand is not None or runners is None:
+        return False
+    return not runners.total and status.at - (flow.started_at or 0.0) > HOUR
+
+
+def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
+    """Return whether a switch is unverified only because no job arrived in time, and its target looks healthy."""
+    state = status.pools.get(pool)
+    if end.outcome is not Outcome.INCOMPLETE or state is None or pool not in status.fleet.pools:
+        return False
+    targets = [member_name(pool, cluster) for cluster in state.open]
+    if any((status.assessment.last_job_at.get(name) or 0.0) > end.at for name in targets):
+        return True
+    # A target that jobs can't reach looks idle too. Only GitHub's queue shows the difference.
+    github = status.snapshot.github.get(status.fleet.pools[pool].connection)
+    if github is None or github.queue is None or status.records.of(pool).older_than(DELAYED_AFTER, status.at):
+        return False
+    return any(_starts_jobs(status, name) for name in targets)
+
+
+def _starts_jobs(status: Status, member: str) -> bool:
+    assessment = status.assessment
+    flow, healthy = assessment.flows.get(member, UNKNOWN_FLOW), assessment.member(member).seen is Health.HEALTHY
+    is_open = assessment.gates.get(member) is GateState.OPEN
+    return healthy and is_open and flow.service in RUNNING_JOBS and not flow.failing
+
+
+def affects_no_pool(finding: Finding, status: Status) -> bool:
+    """Return whether a finding is about a member or cluster, and all pools that run there are unaffected."""
+    kind, name = finding.subject
+    if kind is SubjectKind.MEMBER:
+        return is_unaffected(status, MemberName.parse(name).pool)
+    members = status.fleet.members_of(name) if kind is SubjectKind.CLUSTER else ()
+    return bool(members) and all(is_unaffected(status, member.pool) for member in members)
