@@ -170,13 +170,15 @@ def _bound_jobs(intent: Intent) -> Iterator[str]:
         if intent.states and not any(cluster in (*state.open, *state.shed) for state in intent.states):
             continue
         listed = f"`arc-monitor stranded {code(cluster)}`"
-        stuck = sum(job.member.endswith(f"@{cluster}") for job in behind.standing) if behind else 0
+        jobs = [job for job in behind.standing if job.member.endswith(f"@{cluster}")] if behind else []
+        lost = sum(job.lost for job in jobs)
+        stuck = len(jobs) - lost
         if behind and len(intent.source) == 1:
             stuck += behind.unlisted
-        if stuck:
-            yield (
-                f"{count(stuck, 'job is', 'jobs are')} stranded in {prose(cluster)}. For re-run commands, see {listed}."
-            )
+        if stuck or lost:
+            stranded = f"{count(stuck, 'job is', 'jobs are')} stranded in {prose(cluster)}. " if stuck else ""
+            were_lost = f"{count(lost, 'job was', 'jobs were')} lost in {prose(cluster)}. " if lost else ""
+            yield f"{stranded}{were_lost}For re-run commands, see {listed}."
         elif intent.kind is SwitchKind.DRAIN:
             yield f"Jobs already assigned to {prose(cluster)} continue there. To check for stranded jobs: {listed}."
         else:
@@ -236,7 +238,7 @@ def _waits(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
     """Return how long new jobs waited: for the target, or at the source until they were re-run."""
     since, started = began(course), first_start(intent, course)
     behind = intent.stranded
-    left = len(behind.standing) + behind.unlisted if behind else 0
+    left = sum(not job.lost for job in behind.standing) + behind.unlisted if behind else 0
     still_stranded = f" {count(left, 'job is', 'jobs are')} still stranded." if left else ""
     stuck = [(job.freed_at or behind.at) - job.since for job in behind.jobs if not job.begun] if behind else []
     if intent.automatic and since is not None and started is not None and started > since:

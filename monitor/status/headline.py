@@ -38,7 +38,7 @@ from monitor.records.overview import open_incidents
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.outlook import progress, stopped_because
-from monitor.status.pools import Capacity
+from monitor.status.pools import Capacity, up_to_date
 from monitor.status.schema import HeadlineDoc
 from monitor.status.stranded import outranks_stranded_jobs, with_stranded_jobs
 
@@ -68,7 +68,7 @@ def headline(status: Status) -> HeadlineDoc:
 
     The state of the fleet decides how urgent it is. While jobs are held up, the words are those of their incident.
     """
-    general = _general(status)
+    general = _general(up_to_date(status))
     incident = _leading_incident(general, status)
     if incident is not None:
         general = _in_words_of(incident, general, status)
@@ -312,7 +312,17 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
     leaving = all(_leaves_by_itself(status, name) for name in pools)
     jobs = jobs_of(status, pools, "new jobs will queue")
     title = f"{_problem_title(finding, [one.verdict.subject for one in serving])}; {jobs}"
+    # A cluster stays failed for as long as it is unreachable, also after GitHub shows that its jobs start again.
+    if jobs == _RUNNING and all(_works_unseen(status, cluster) for cluster in {one.cluster for one in serving}):
+        return HeadlineDoc("warn", US, title, why)
     return HeadlineDoc("bad", US, title, why, NO_ATTENTION if leaving else NOW)
+
+
+def _works_unseen(status: Status, cluster: str) -> bool:
+    """Return whether a cluster's only problem is that it can't be read, and jobs are starting there."""
+    assessment, names = status.assessment, [member.name for member in status.fleet.members_of(cluster)]
+    unread = all(assessment.member(name).seen is Health.BLIND for name in names)
+    return unread and any(assessment.flows.get(name, UNKNOWN_FLOW).service is Service.SERVING for name in names)
 
 
 def _leaves_by_itself(status: Status, pool: str) -> bool:
