@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable, Mapping
 
+from monitor.assess.rules.losses import RUNNERS_LOST
+from monitor.model.records import Chore
 from monitor.model.status import Status
 from monitor.model.text import inline
 from monitor.model.verdict import Severity
@@ -45,8 +47,16 @@ class ChoreTickets:
                 {**self._labels, **own},
                 {**alert.annotations, "summary": chore_doc(chore).summary if chore else alert.annotations["summary"]},
                 alert.since,
-                brief=(inline(chore.detail),) if chore else alert.brief,
+                brief=(inline(chore.detail), *_lost_jobs(chore, status)) if chore else alert.brief,
                 step=chore.next_step if chore else "",
             )
         self._tickets = {code: ticket for code, ticket in self._tickets.items() if code in listed or code in first}
         return [*others, *self._tickets.values()]
+
+
+def _lost_jobs(chore: Chore, status: Status) -> list[str]:
+    """Return a line with the address of each of the newest lost jobs; none for another chore."""
+    if chore.code != RUNNERS_LOST.code:
+        return []
+    findings = (one for one in status.assessment.member(chore.subjects[0]).findings if one.code == chore.code)
+    return [inline(fact.text) for finding in findings for fact in finding.evidence]
