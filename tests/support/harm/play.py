@@ -15,7 +15,6 @@ from support.harm.judge import JobLog, Totals, harm_by_pool, lingering
 from support.job_log.judge import RealJobs, judge_log
 from support.truth.happened import ActualEvents, Chronicle
 from support.truth.judge import contradictions
-from support.truth.known import unexpected
 from support.truth.recording import keep
 from support.truth.said import Reported
 from support.truth.witness import RECEIVERS, Witness, receivers
@@ -117,7 +116,7 @@ async def compare_played(
     harm += lingering(_temporary_steps(rig.status), actual.waits, _healthy_since(scenario), rig.clock.now())
     said = await rig.reported()
     keep(scenario.id, said, actual)
-    untrue = unexpected(scenario.id, contradictions(said, actual)) + await judge_log(rig, rig.real_jobs)
+    untrue = contradictions(said, actual) + await judge_log(rig, rig.real_jobs)
     return Comparison(rig.log.totals(may_repeat=may_repeat), alone.totals(), harm, untrue)
 
 

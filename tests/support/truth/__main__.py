@@ -6,7 +6,6 @@ import sys
 from pathlib import Path
 
 from support.truth.judge import contradictions
-from support.truth.known import unexpected
 from support.truth.recording import SUFFIX, load
 
 
@@ -14,15 +13,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m support.truth", description=__doc__)
     parser.add_argument("folder", type=Path)
     parser.add_argument("names", nargs="*", help="the plays to judge; by default all")
-    parser.add_argument("--known", action="store_true", help="also print the known defects")
     options = parser.parse_args()
     paths = [options.folder / (name + SUFFIX) for name in options.names] or sorted(options.folder.glob(f"*{SUFFIX}"))
     gc.disable()  # a play is many small objects without cycles
     untrue = 0
     for path in paths:
         found = contradictions(*load(path))
-        if not options.known:
-            found = unexpected(path.stem, found)
         untrue += bool(found)
         for text in found:
             print(f"{path.stem}: {text}")
