@@ -214,6 +214,27 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
     alertname: ArcMonitorSwitchIncomplete
+- name: 'ArcMonitorSwitchIncomplete: a failover that no job has arrived to verify is a ticket'
+  interval: 1m
+  input_series:
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="gpu",kind="failover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+    values: _x9 600x90
+  - series: arc_monitor_switch_lacked_jobs{pool="gpu",job="arc-monitor",instance="a:9630"}
+    values: _x9 1x90
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: ArcMonitorSwitchIncomplete
+    exp_alerts:
+    - exp_labels:
+        severity: ticket
+        pool: gpu
+        kind: failover
+        outcome: incomplete
+      exp_annotations:
+        summary: 'gpu: failover unsuccessful (incomplete)'
+        description: The failover of gpu ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
+        dashboard: /d/arc-monitor-switches?var-pool=gpu
 - name: 'ArcMonitorSwitchIncomplete: routine switches and planned moves without proof are tickets'
   interval: 1m
   input_series:

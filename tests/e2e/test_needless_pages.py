@@ -145,3 +145,34 @@ async def test_page_for_a_dead_listener_stays_open_when_its_earlier_jobs_start(t
     status = await rig.run(10 * MINUTE)
     assert status.records.of("linux").queued == 4
     assert any(page.resolved_at > status.at for page in rig.witness.pages)
+
+
+async def test_jobs_that_are_lost_with_the_only_cluster_count_once_github_has_ended_them(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(5, UNLISTED, lasts=HOUR))
+    await rig.run(2 * MINUTE)
+    await rig.begin(fault("region_dark", cluster=HOME))
+    await rig.begin(run_of(3))
+    [incident] = (await rig.run(7 * MINUTE)).records.incidents
+    assert not incident.impact.lost, "their runners may still come back"
+    [incident] = (await rig.run(6 * MINUTE)).records.incidents
+    assert incident.impact.lost == 5
+
+
+async def test_restart_during_a_cold_start_keeps_the_wait_of_every_job(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(run_of(6, UNLISTED))
+    await rig.run(4 * MINUTE)
+    await rig.begin(Event(0.0, "restart", restarts=True))
+    status = await rig.run(2 * MINUTE)
+    assert len(status.records.of("linux").older_than(5 * MINUTE, status.at)) == 6
+
+
+async def test_slack_ticket_for_evicted_jobs_links_to_them(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(fault("nodes_consolidated", cluster=HOME, share=1.0))
+    await rig.begin(run_of(2, lasts=4 * MINUTE))
+    status = await rig.run(12 * MINUTE)
+    [ticket] = (message.text for message in (await rig.reported()).messages if message.channel == "slack")
+    assert [loss.path in ticket for loss in status.assessment.flows[f"linux@{HOME}"].losses] == [True, True]
+    assert await pages(rig) == []

@@ -43,14 +43,47 @@ def test_count_and_waits_are_lower_bounds(service, readings, expected):
     assert waits(service, *readings) == expected
 
 
-def test_jobs_that_only_another_member_lists_are_added():
-    """Both members can take the same jobs, and each leaves out those that are likely to be the other's."""
+def flow(service, *, missing=0, waited=0.0, listed=(), shared=None, arrived=(), **more):
+    """Return a flow; ``listed``, ``shared`` and ``arrived`` have the seconds for which each job has waited."""
+    own, every, arrivals = (tuple(NOW - wait for wait in jobs) for jobs in (listed, shared or listed, arrived))
+    backlog = Backlog(Path.KUBERNETES, missing, waited, NOW, 0.0, missing=missing, arrived_at=arrivals)
+    lists = {"queued": len(own), "queued_at": own, "shared_queue": every, "shared_count": len(every)}
+    return Flow(FlowState.UNKNOWN, service=service, backlog=backlog if missing else None, **lists, **more)
 
-    def flow(*waits):
-        times = tuple(NOW - wait for wait in waits)
-        return Flow(FlowState.UNKNOWN, service=Service.FULL, queued=len(times), queued_at=times)
 
-    flows = {f"{POOL}@{CLUSTER}": flow(400, 300, 200), f"{POOL}@west-1": flow(200, 100)}
-    states = {POOL: PoolState(POOL, 1, (CLUSTER, "west-1"))}
-    record = record_jobs({}, HEALTHY.fleet, replace(HEALTHY.assessment, at=NOW, flows=flows), states)
-    assert [NOW - job.since for job in record[POOL].waiting] == [400, 300, 200, 100]
+POOLS = {
+    "each member leaves some listed jobs to the other": (
+        [flow(Service.FULL, listed=own, shared=[400, 300, 200, 100]) for own in ([400, 300, 200], [200, 100])],
+        [400, 300, 200, 100],
+    ),
+    "jobs beyond the limits of two stalled members": (
+        [flow(Service.STALLED, missing=1, waited=waited, shared=[400, 300, 200]) for waited in (400, 300)],
+        [400, 300, 200],
+    ),
+    "a listed job from long before the backlog may never run": (
+        [flow(Service.STALLED, missing=1, waited=100, listed=[100], shared=[5000, 100])],
+        [100],
+    ),
+    "one listed job confirms one missing runner": ([flow(Service.SERVING, missing=3, listed=[5])] * 2, [0]),
+    "several jobs that never reach an idle member": ([flow(Service.IDLE, listed=[200, 100])], [200, 100]),
+    "a single such job may never run": ([flow(Service.IDLE, listed=[200])], []),
+    "nor may those that another member has passed over": (
+        [flow(Service.IDLE, listed=[200, 100]), flow(Service.SERVING)],
+        [],
+    ),
+    "a cold start that takes as long as usual": ([flow(Service.SERVING, missing=2, waited=200)], [200, 0]),
+    "the runners' ages after a restart": (
+        [flow(Service.SLOW, missing=3, waited=300, arrived=[300, 280])],
+        [300, 280, 0],
+    ),
+    "runners that are wanted for lost jobs": ([flow(Service.SLOW, missing=4, waited=300, surplus=3)], [300]),
+}
+
+
+@pytest.mark.parametrize(("flows", "expected"), POOLS.values(), ids=POOLS)
+def test_each_queued_job_of_a_pool_is_counted_once(flows, expected):
+    clusters = (CLUSTER, "west-1")[: len(flows)]
+    by_member = {f"{POOL}@{cluster}": own for cluster, own in zip(clusters, flows, strict=True)}
+    assessment = replace(HEALTHY.assessment, at=NOW, flows=by_member)
+    record = record_jobs({}, HEALTHY.fleet, assessment, {POOL: PoolState(POOL, 1, clusters)})
+    assert [NOW - job.since for job in record[POOL].waiting] == expected
