@@ -183,8 +183,8 @@ TABLE: tuple[Row, ...] = (
     Row(_SLOW, "a job has been queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
     Row(
         _FULL,
-        "a job has been queued for three times `queue_age` while a standby is closed",
-        lambda it: it.spare and it.flow.waited >= 3 * it.limits.queue_age,
+        "a job has been queued for three times `queue_age` while a standby is closed, and the queue isn't shrinking",
+        lambda it: it.spare and it.flow.waited >= 3 * it.limits.queue_age and not it.flow.shrinking,
         _ON_LOAD,
         urgency=_PAGE,
     ),

@@ -21,6 +21,7 @@ class JobFlow:
             there. ``down_for`` is until the reading.
         holding: whether most of the wanted runners run and none was lost, so it is only out of capacity. A member
             that is losing runners gets help sooner (scenario K35).
+        shrinking: whether the backlog is at least a quarter smaller than it has been, as after a burst.
     """
 
     readable: bool = False
@@ -32,6 +33,7 @@ class JobFlow:
     down_since: float | None = None
     down_for: float = 0.0
     holding: bool = False
+    shrinking: bool = False
 
     @property
     def waited(self) -> float:

@@ -321,7 +321,12 @@ def _targets(switches: Iterable[Intent], kind: SwitchKind, status: Status) -> It
 def _runners_lost(members: Iterable[Member], since: float, status: Status) -> LossCounts:
     """Return the runners that these scale sets have lost since a time."""
     flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
-    return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= since)
+    losses = [loss for flow in flows for loss in flow.losses if loss.at >= since]
+    # A job can finish within an eviction's grace period, and an incident's count never falls. So it waits until the
+    # daemon has asked GitHub about the job.
+    if status.snapshot.observer.lost_jobs is not None:
+        return count_losses(loss for loss in losses if loss.counted_at is not None)
+    return count_losses(losses)
 
 
 def _lost_in_outage(members: Iterable[Member], since: float, status: Status) -> int:

@@ -3,44 +3,17 @@
 import pytest
 from support.e2e.parts import teach_start_times
 from support.e2e.rig import AWAY, HOME, SETTLED, START, Rig
-from support.weeks.days import HOUR, MINUTE, OUTSIDER, Day, Event, Fault, Setup
-from support.weeks.play import DayRig
+from support.weeks.days import HOUR, MINUTE, OUTSIDER, Event, Setup
+from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled
 
 from monitor.model.flow import NO_STARTS
 from monitor.model.verdict import Severity
 from monitor.sim.build import REPOSITORIES
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun
-from monitor.sim.workflows import Workflow, WorkflowJob
+from monitor.sim.workflows import Workflow
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
-
-WARM = NodesPart(spare=8)
-WINDOWS = NodesPart(runners=2, boot=(290.0, 310.0), pull=(470.0, 490.0))
-STAGGERED_JOBS = {f"job {number}": WorkflowJob(lasts=(7 * MINUTE + 10 * (number % 30),)) for number in range(90)}
-"""Three times the pool's limit. From the seventh minute on, one ends every ten seconds."""
-
-UNLISTED = REPOSITORIES[1]
-"""A repository that is no sentinel."""
-
-
-async def settled(folder, setup, nodes=WARM):
-    rig = DayRig(folder, Day("", setup, nodes, ()))
-    await rig.run(SETTLED)
-    return rig
-
-
-def run_of(jobs, repository=REPOSITORIES[0], lasts=2 * MINUTE):
-    run = TracedRun(0.0, {f"job {number}": WorkflowJob(lasts=(lasts,)) for number in range(jobs)})
-    return Event(0.0, "run", run, repository)
-
-
-def fault(name, lasts=HOUR, **arguments):
-    return Event(0.0, name, faults=(Fault(name, 0.0, lasts, arguments),))
-
-
-async def pages(rig):
-    return [message.text for message in (await rig.reported()).messages if message.urgent]
 
 
 @pytest.mark.parametrize("setup", [Setup.ONE_CLUSTER, Setup.STANDBY, Setup.ACTIVE_ACTIVE])
@@ -147,32 +120,8 @@ async def test_page_for_a_dead_listener_stays_open_when_its_earlier_jobs_start(t
     assert any(page.resolved_at > status.at for page in rig.witness.pages)
 
 
-async def test_jobs_that_are_lost_with_the_only_cluster_count_once_github_has_ended_them(tmp_path):
-    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
-    await rig.begin(run_of(5, UNLISTED, lasts=HOUR))
-    await rig.run(2 * MINUTE)
-    await rig.begin(fault("region_dark", cluster=HOME))
-    await rig.begin(run_of(3))
-    [incident] = (await rig.run(7 * MINUTE)).records.incidents
-    assert not incident.impact.lost, "their runners may still come back"
-    [incident] = (await rig.run(6 * MINUTE)).records.incidents
-    assert incident.impact.lost == 5
-
-
-async def test_restart_during_a_cold_start_keeps_the_wait_of_every_job(tmp_path):
-    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
-    await rig.begin(run_of(6, UNLISTED))
-    await rig.run(4 * MINUTE)
-    await rig.begin(Event(0.0, "restart", restarts=True))
-    status = await rig.run(2 * MINUTE)
-    assert len(status.records.of("linux").older_than(5 * MINUTE, status.at)) == 6
-
-
-async def test_slack_ticket_for_evicted_jobs_links_to_them(tmp_path):
-    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
-    await rig.begin(fault("nodes_consolidated", cluster=HOME, share=1.0))
-    await rig.begin(run_of(2, lasts=4 * MINUTE))
-    status = await rig.run(12 * MINUTE)
-    [ticket] = (message.text for message in (await rig.reported()).messages if message.channel == "slack")
-    assert [loss.path in ticket for loss in status.assessment.flows[f"linux@{HOME}"].losses] == [True, True]
-    assert await pages(rig) == []
+async def test_burst_that_is_being_worked_off_beside_a_closed_standby_is_a_ticket(tmp_path):
+    rig = await settled(tmp_path, Setup.OBSERVED_STANDBY, NodesPart(spare=20))
+    await rig.begin(run_of(70, lasts=12 * MINUTE))
+    status = await rig.run(22 * MINUTE)
+    assert (status.records.of("linux").queued, await pages(rig)) == (10, [])

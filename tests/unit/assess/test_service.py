@@ -96,6 +96,7 @@ CASES = [
     (flow(waited=300, progressing=True), {"outperformed": True}, (LOAD, False, Failover.NO, TICKET)),
     (flow(waited=299, at_limit=True), {"spare": True}, (LOAD, False, Failover.NO, None)),
     (flow(waited=899, at_limit=True), {"spare": True}, (LOAD, False, Failover.NO, TICKET)),
+    (flow(waited=900, at_limit=True, shrinking=True), {"spare": True}, (LOAD, False, Failover.NO, TICKET)),
     (flow(waited=900, at_limit=True), {}, (LOAD, False, Failover.NO, TICKET)),
     (flow(waited=900, at_limit=True), {"spare": True}, (LOAD, False, Failover.NO, PAGE)),
 ]

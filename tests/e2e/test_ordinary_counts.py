@@ -1,0 +1,92 @@
+"""Counts, waits and causes stay true through the cold starts, restarts and losses of an ordinary day."""
+
+import pytest
+from support.e2e.rig import HOME
+from support.weeks.days import HOUR, MINUTE, Event, Setup
+from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled
+
+from monitor.sim.build import REPOSITORIES
+from monitor.sim.nodes import NodesPart
+from monitor.sim.trace import TracedRun
+
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
+
+
+async def test_jobs_that_are_lost_with_the_only_cluster_count_once_github_has_ended_them(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(5, UNLISTED, lasts=HOUR))
+    await rig.run(2 * MINUTE)
+    await rig.begin(fault("region_dark", cluster=HOME))
+    await rig.begin(run_of(3))
+    [incident] = (await rig.run(7 * MINUTE)).records.incidents
+    assert not incident.impact.lost, "their runners may still come back"
+    [incident] = (await rig.run(6 * MINUTE)).records.incidents
+    assert incident.impact.lost == 5
+
+
+async def test_restart_during_a_cold_start_keeps_the_wait_of_every_job(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(run_of(6, UNLISTED))
+    await rig.run(4 * MINUTE)
+    await rig.begin(Event(0.0, "restart", restarts=True))
+    status = await rig.run(2 * MINUTE)
+    assert len(status.records.of("linux").older_than(5 * MINUTE, status.at)) == 6
+
+
+async def test_slack_ticket_for_evicted_jobs_links_to_them(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(fault("nodes_consolidated", cluster=HOME, share=1.0))
+    await rig.begin(run_of(2, lasts=4 * MINUTE))
+    status = await rig.run(12 * MINUTE)
+    [ticket] = (message.text for message in (await rig.reported()).messages if message.channel == "slack")
+    assert [loss.path in ticket for loss in status.assessment.flows[f"linux@{HOME}"].losses] == [True, True]
+    assert await pages(rig) == []
+
+
+async def test_jobs_that_github_still_lists_after_their_cold_start_are_not_queued(tmp_path):
+    rig = await settled(tmp_path, Setup.STANDBY, NodesPart(runners=8, boot=(200.0, 200.0), pull=(120.0, 120.0)))
+    await rig.begin(fault("job_lists_lag", seconds=60))
+    await rig.begin(run_of(6, lasts=HOUR))
+    status = await rig.run(8 * MINUTE, until=lambda status: status.records.of("linux").running == 6)
+    assert (status.records.of("linux").queued, "Unexplained" in rig.codes()) == (0, False)
+
+
+@pytest.mark.parametrize(("repository", "overlap"), [(UNLISTED, 40.0), (REPOSITORIES[0], 0.0)])
+async def test_run_that_replaces_a_cancelled_one_does_not_inherit_its_wait(tmp_path, repository, overlap):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(
+        Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=4 * MINUTE + overlap), repository)
+    )
+    await rig.run(4 * MINUTE)
+    await rig.begin(run_of(6, UNLISTED))
+    status = await rig.run(3 * MINUTE)
+    assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
+
+
+async def test_cold_start_in_two_open_clusters_is_not_a_shared_problem(tmp_path):
+    rig = await settled(tmp_path, Setup.ACTIVE_ACTIVE, WINDOWS)
+    await rig.begin(run_of(10))
+    [incident] = (await rig.run(7 * MINUTE)).records.incidents
+    assert incident.cause.code == "RunnersPending"
+
+
+async def test_job_that_finishes_during_its_eviction_is_not_lost_in_an_incident(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(1, lasts=8 * MINUTE))
+    await rig.run(MINUTE)
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=12 * MINUTE))
+    await rig.begin(run_of(4))
+    await rig.run(7 * MINUTE)
+    await rig.begin(fault("runner_pods_deleted", cluster=HOME, silent=True))
+    [incident] = (await rig.run(2 * MINUTE)).records.incidents
+    assert not any(job.lost for job in rig.happened().attempts)
+    assert not incident.impact.lost
+
+
+async def test_job_keeps_its_wait_for_a_slot_while_its_runner_starts(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, dict(list(STAGGERED_JOBS.items())[:45])), REPOSITORIES[0]))
+    await rig.run(MINUTE)
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=5 * MINUTE))
+    status = await rig.run(12.5 * MINUTE)
+    assert status.records.of("linux").oldest(status.at) > 12 * MINUTE
