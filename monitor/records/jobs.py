@@ -38,6 +38,9 @@ A user may have cancelled it on purpose, and nothing else would ever resolve it.
 RUNNER_REMOVED_WITHIN = 90.0
 """Seconds for which ARC may go on asking for the runner of a job that has left the queue."""
 
+LIST_OUTDATED_AFTER = 90.0
+"""Seconds for which an earlier reading of GitHub's list counts in full, although jobs have started since."""
+
 BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
 """States in which jobs do not start within the usual time."""
 
@@ -270,7 +273,8 @@ class _Sources:
         # Jobs from before the backlog began may never run.
         begin = min((oldest, *(at for one in behind for at in self._flow(one).queued_at[:1]))) - delays.overtaken_by
         end = self.assessment.at - delays.demand_lag
-        times = [max(at, oldest) for at in _queue_times(flow.shared_queue, flow.shared_count) if begin <= at <= end]
+        listed = _queue_times(flow.shared_queue, flow.shared_count)[self._started_since_list(member) :]
+        times = [max(at, oldest) for at in listed if begin <= at <= end]
         further = [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[len(recorded) :]]
         aged = [
             job._replace(since=min(job.since, since)) if job.member == member.name and job.found is None else job
@@ -344,7 +348,16 @@ class _Sources:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
         # A job that was queued a moment ago may be starting on any member, and the list is some seconds old.
         listed = _queued_by(self._flow(member), self.assessment.at - self.fleet.delays.demand_lag)
-        return listed if listed and self._is_behind(member) else 0
+        return max(0, listed - self._started_since_list(member)) if listed and self._is_behind(member) else 0
+
+    def _started_since_list(self, member: Member) -> int:
+        """Return how many jobs of an outdated list may be running by now."""
+        since = self._flow(member).reused_since
+        if since is None or self.assessment.at - since < LIST_OUTDATED_AFTER:
+            return 0
+        flows = (self._flow(one) for one in self.pool.members if one.queue_name == member.queue_name)
+        read_at = since - self.fleet.timing.poll
+        return sum(flow.demand.busy for flow in flows if flow.demand and (flow.started_at or 0.0) >= read_at)
 
     def _is_behind(self, member: Member) -> bool:
         """Return whether a member may have jobs that it does not start in time."""

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from support import samples
 
-from monitor.model.flow import Backlog, Flow, FlowState
+from monitor.model.flow import Backlog, Demand, Flow, FlowState
 from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.switch import PoolState
@@ -75,6 +75,10 @@ POOLS = {
     "the runners' ages after a restart": (
         [flow(Service.SLOW, missing=3, waited=300, arrived=[300, 280])],
         [300, 280, 0],
+    ),
+    "jobs have started since the list was last read": (
+        [flow(Service.FULL, listed=[200] * 3, reused_since=NOW - 120, started_at=NOW - 60, demand=Demand(NOW, 0, 2))],
+        [200],
     ),
     "runners that are wanted for lost jobs": ([flow(Service.SLOW, missing=4, waited=300, surplus=3)], [300]),
 }
