@@ -223,6 +223,9 @@ def _alert(notice: Notice) -> Alert:
 GATHERED = 2
 """Cycles for which a new alert waits for others of the same problem, like Alertmanager's ``group_wait``."""
 
+STARTS_AFTER_REPAIR = 60.0
+"""Seconds that queued jobs get to start after the page for their cause has ended, before they page themselves."""
+
 
 class Receiver(Protocol):
     """Destination of alerts. ``push`` never blocks and never raises; ``sends`` is False while another process sends."""
@@ -259,6 +262,7 @@ class Notifications:
         self._merges = settings.alertmanager.incidents
         self._merged = Ledger(RESEND)
         self._jobs_wait = Ledger(RESEND)
+        self._paged_incidents: set[str] = set()
         self._peers = peers(settings, http)
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, identity_of)
@@ -321,6 +325,7 @@ class Notifications:
         It is not named ``ArcMonitorIncident``, because that would inhibit the pages of other incidents.
         """
         needed = with_incidents(stand_ins(status, self._labels, self._grafana_url, self._page_url), status)
+        self._paged_incidents &= {alert.incident for alert in needed}
         if not needed:
             return []
         paged = {
@@ -328,11 +333,13 @@ class Notifications:
         }
         # Once sent, it stays. Otherwise it would page again whenever another alert ends.
         paged -= {alert.incident for alert in self._jobs_wait.active.values()}
-        return [
-            replace(alert, labels={**alert.labels, "alertname": JOBS_WAIT}, lingers=RESEND)
-            for alert in needed
-            if alert.incident not in paged
-        ]
+        self._paged_incidents |= paged
+        pages = []
+        for alert in (alert for alert in needed if alert.incident not in paged):
+            settles = max(alert.settles, STARTS_AFTER_REPAIR if alert.incident in self._paged_incidents else 0.0)
+            labels = {**alert.labels, "alertname": JOBS_WAIT}
+            pages.append(replace(alert, labels=labels, settles=settles, lingers=RESEND))
+        return pages
 
     async def _push_directly(self, updates: tuple[AlertUpdate, ...], status: Status, *, sends: bool) -> None:
         """Queue updates for the other receivers, with what an earlier process did not send."""

@@ -125,3 +125,13 @@ async def test_burst_that_is_being_worked_off_beside_a_closed_standby_is_a_ticke
     await rig.begin(run_of(70, lasts=12 * MINUTE))
     status = await rig.run(22 * MINUTE)
     assert (status.records.of("linux").queued, await pages(rig)) == (10, [])
+
+
+async def test_alertmanager_does_not_page_again_while_jobs_start_after_a_long_outage(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(3, lasts=HOUR))
+    await rig.run(MINUTE)
+    await rig.begin(fault("region_dark", lasts=14 * MINUTE, cluster=HOME))
+    await rig.begin(run_of(6))
+    await rig.run(17 * MINUTE)
+    assert len((await rig.reported()).alerts) == 1
