@@ -71,7 +71,9 @@ def surplus_runners(view: View, member: MemberView) -> int:
 
     ARC wants a runner for each job until GitHub reports its end. For a lost job, that can take ten minutes.
     """
-    unended = (loss for loss in losses_of(view, member) if loss.state is LossState.SEEN)
+    # A drain may also have evicted the listener, which then hears of the end only after its restart.
+    restarted = member.listener is None or (member.listener.ran_for or 0.0) < view.fleet.delays.demand_lag
+    unended = (loss for loss in losses_of(view, member) if restarted or loss.state is LossState.SEEN)
     just_lost = sum(view.now - loss.at <= _OFFLINE_WITHIN for loss in unended)
     return max(offline_with_job(member), just_lost) + member.memory.just_ended
 

@@ -398,6 +398,11 @@ class PoolJobs:
         return len(self.waiting) if self.waiting or self.queue_known else None
 
     @property
+    def may_hide_queue(self) -> bool:
+        """Whether it is full, and no source would show the jobs beyond its limit."""
+        return self.service == Service.FULL and not self.queue_known
+
+    @property
     def stranded(self) -> list[UnfinishedJob]:
         """The queued jobs that won't start where they are."""
         return [job for job in self.waiting if job.state is JobState.STRANDED]

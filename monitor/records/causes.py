@@ -114,7 +114,8 @@ def _may_be_restart(finding: Finding, jobs: PoolJobs, status: Status) -> bool:
     if finding.health is Health.HEALTHY or Trait.SYMPTOM in finding.traits or began - queued_since <= _RESTART_TAKES:
         return False
     # An upgrade can recreate the listener for minutes, while the jobs wait for a free runner or a node as before.
-    if finding.code != JOBS_FAIL and jobs.service != Service.DOWN and waits_for_capacity(status, jobs):
+    wait_as_before = not finding.impact if jobs.service == Service.DOWN else waits_for_capacity(status, jobs)
+    if finding.code != JOBS_FAIL and wait_as_before:
         return True
     return finding.health is Health.FAILED and status.at - began < _RESTART_TAKES
 

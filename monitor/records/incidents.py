@@ -98,7 +98,7 @@ class IncidentTracker:
         self._clear_since = {
             name: status.at if _still_delayed(jobs[name], status.at) else self._clear_since.get(name, status.at)
             for name in inside.keys() & pools.keys() - harms.keys()
-            if _can_tell(status, name) and not _may_be_stranded(status, jobs[name])
+            if _can_tell(status, name, jobs[name]) and not _may_be_stranded(status, jobs[name])
         }
         for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
             if name not in inside or self._left_unwatched(self._current[inside[name]], harm, status.at):
@@ -170,7 +170,7 @@ class IncidentTracker:
         if own:
             return with_confirmed_cause(_ongoing(advanced, own, status), members, status)
         state = _quiet_state(pools, self._clear_since)
-        advanced = replace(advanced, state=state, next_step=_quiet_step(state, pools, status))
+        advanced = replace(advanced, state=state, next_step=_quiet_step(state, pools, jobs, status))
         if advanced.jobs_wait:
             return with_confirmed_cause(advanced, members, status)
         advanced = with_present_cause(advanced, members, lost, status)
@@ -257,14 +257,14 @@ def _affected(jobs: PoolJobs, now: float) -> Iterator[UnfinishedJob]:
             yield job
 
 
-def _quiet_step(state: IncidentState, pools: Sequence[str], status: Status) -> str:
+def _quiet_step(state: IncidentState, pools: Sequence[str], jobs: Mapping[str, PoolJobs], status: Status) -> str:
     """Return the next step of an incident in which no job is seen to be held up."""
     if state is IncidentState.RESOLVED:
         return ""
     if state is IncidentState.RECOVERING:
         return "No action needed. Jobs are starting on time again."
     # The open clusters work, so only the search in a closed one keeps the state unknown.
-    if all(_can_tell(status, name) for name in pools):
+    if all(_can_tell(status, name, jobs[name]) for name in pools):
         return "New jobs can start again. The search for stranded jobs continues: `arc-monitor stranded`"
     return "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`"
 
@@ -341,8 +341,10 @@ def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentSt
     return IncidentState.RECOVERING if all(name in clear for name in pools) else IncidentState.UNKNOWN
 
 
-def _can_tell(status: Status, name: str) -> bool:
+def _can_tell(status: Status, name: str, jobs: PoolJobs) -> bool:
     """Return whether enough is known to say that no job of a pool is held up."""
+    if jobs.may_hide_queue:
+        return False
     assessment, pool = status.assessment, status.fleet.pools[name]
     opened = open_clusters(assessment, pool, status.pools.get(name))
     flows = (assessment.flows.get(member.name) for member in pool.members if member.cluster in opened)

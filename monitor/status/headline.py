@@ -115,7 +115,9 @@ def _attention(found: HeadlineDoc, status: Status) -> str:
         return WORKING_HOURS
     limit = status.fleet.thresholds.queue_age
     late = any(status.records.of(name).older_than(limit, status.at) for one in waiting for name in one.open_pools)
-    return WORKING_HOURS if late and found.attention == NO_ATTENTION else found.attention
+    unresolved = (name for incident in status.records.incidents if incident.jobs_wait for name in incident.open_pools)
+    may_be_late = any(status.records.of(name).may_hide_queue for name in unresolved)
+    return WORKING_HOURS if (late or may_be_late) and found.attention == NO_ATTENTION else found.attention
 
 
 def _all_pools_unaffected(status: Status) -> bool:

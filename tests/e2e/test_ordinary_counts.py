@@ -90,3 +90,42 @@ async def test_job_keeps_its_wait_for_a_slot_while_its_runner_starts(tmp_path):
     await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=5 * MINUTE))
     status = await rig.run(12.5 * MINUTE)
     assert status.records.of("linux").oldest(status.at) > 12 * MINUTE
+
+
+async def test_job_that_is_evicted_before_its_listener_has_named_it_is_lost(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(1))
+    while not any(job.started_at for job in rig.world.jobs.live()):
+        rig.clock.advance(0.2)
+        rig.world.step()
+    rig.world.faults.start("runner_pods_deleted", cluster=HOME)
+    await rig.run(2 * MINUTE, until=rig.found("RunnersLost"))
+
+
+async def test_full_pool_whose_queue_cant_be_read_is_not_recovering(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(run_of(40, lasts=HOUR))
+    await rig.run(7 * MINUTE)
+    await rig.begin(fault("github_packet_loss"))
+    await rig.run(6 * MINUTE)
+    assert {incident.state for _, incident in (await rig.reported()).incidents_shown()} == {"ongoing", "unknown"}
+
+
+async def test_jobs_that_are_drained_with_their_listener_are_not_queued_when_it_returns(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(5, lasts=HOUR))
+    await rig.run(3 * MINUTE)
+    await rig.begin(fault("controller_down", lasts=58.0, cluster=HOME))
+    await rig.begin(fault("listener_evicted", lasts=59.0, cluster=HOME, scale_set="linux"))
+    await rig.begin(fault("runner_pods_deleted", cluster=HOME, runners=4))
+    assert [(await rig.run(15.0)).records.of("linux").waiting for _ in range(8)] == [()] * 8
+
+
+async def test_upgrade_while_all_runners_have_long_jobs_is_not_the_cause_of_the_queue(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(run_of(34, lasts=HOUR))
+    await rig.run(6 * MINUTE)
+    for _ in range(5):
+        await rig.begin(fault("listener_rollout", lasts=1.0, cluster=HOME, scale_set="linux"))
+        await rig.run(MINUTE)
+    assert {incident.code for _, incident in (await rig.reported()).incidents_shown()} == {"AllBusy"}

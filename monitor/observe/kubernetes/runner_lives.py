@@ -29,6 +29,7 @@ class _Life:
         stopped: the first state of its pod in which the runner no longer ran.
         vanished_at: when its pod, or else its EphemeralRunner, was seen to go; None if that was noticed late.
         job_pod_pending_until: until when the pod of its job may have been pending.
+        awaits_run: is called if it turns out to have had a job when its pod stopped.
         logged: whether its end was reported. ARC may keep the objects for long after that.
     """
 
@@ -42,6 +43,7 @@ class _Life:
     stopped: RunnerPod | None = None
     vanished_at: float | None = None
     job_pod_pending_until: float = 0.0
+    awaits_run: Callable[[Run], None] | None = None
     logged: bool = False
 
     @property
@@ -81,6 +83,9 @@ class RunnerLives:
         new_job = runner.has_job and not life.has_job
         if new_job:
             life.job_seen_at, life.first_seen_busy = at, life.runner is None and at is None
+        if life.awaits_run is not None and runner.run is not None:
+            life.awaits_run(runner.run)
+            life.awaits_run = None
         life.runner, life.runner_gone = runner, deleted
         if life.runner_ended:
             self._note_end(key, life, at)
@@ -95,6 +100,7 @@ class RunnerLives:
                 life.pod_gone = deleted
                 return  # older releases of ARC replace the pod of a runner that has lost its job
             life.stopped = life.vanished_at = life.container_at = None  # it failed before the runner got a job
+            life.awaits_run = None
         life.pod, life.pod_gone, life.container_at = pod, deleted, life.container_at or pod.container_at
         if pod.ended or pod.exited_at is not None or deleted:
             if life.stopped is None:
@@ -125,6 +131,11 @@ class RunnerLives:
         """Return the run of a runner's job; None if none was seen."""
         life = self._lives.get(key)
         return life.runner.run if life is not None and life.runner is not None else None
+
+    def await_run(self, key: Key, report: Callable[[Run], None]) -> None:
+        """Report the run of a stopped runner's job, if its listener names one before ARC replaces the pod."""
+        if (life := self._lives.get(key)) is not None:
+            life.awaits_run = report
 
     def unfinished(self) -> Iterator[tuple[str, Run | None]]:
         """Yield the name and the run of each runner whose end was not reported yet."""

@@ -8,10 +8,11 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from monitor.model.github import Run
 from monitor.model.kubernetes import RUNNER_SELECTOR, RunnerSet, RunnerTrouble
-from monitor.model.losses import KEPT_FOR, RunnerEnds, RunnerLoss
+from monitor.model.losses import KEPT_FOR, LossCause, RunnerEnds, RunnerLoss
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap, UnknownCause
 from monitor.observe.kubernetes import list_reader
@@ -59,7 +60,7 @@ class _Pods:
         clock: Clock,
         namespace: str,
         lives: RunnerLives | None,
-        count: Callable[[RunnerPod, Run | None], None],
+        count: Callable[[RunnerPod, Run | None, RunnerLives | None], None],
     ) -> None:
         self.watch = Watch(transport, clock, _PODS, namespace, self)
         self.waiting: dict[Key, RunnerPod] = {}
@@ -98,7 +99,7 @@ class _Pods:
                 self._counted.add(key)
                 # The end of an idle runner is no sign that jobs end normally.
                 if item.cause is not None or key not in self._removed:
-                    self._count(item, self._runs.get(key))
+                    self._count(item, self._runs.get(key), self._lives)
         if deleted:
             self._counted.discard(key)
             self._removed.discard(key)
@@ -203,10 +204,20 @@ class RunnerWatch:
             reasons.append(f"only the first {MOST_NAMESPACES} runner_namespaces are watched")
         return tuple(Gap(PART, f"{NOT_WATCHED}: {reason}", UnknownCause.STALE) for reason in reasons[:1])
 
-    def _count(self, pod: RunnerPod, run: Run | None) -> None:
+    def _count(self, pod: RunnerPod, run: Run | None, lives: RunnerLives | None) -> None:
         key = pod.namespace, pod.scale_set
         ends = self._ends.get(key) or RunnerEnds(*key)
-        total, losses = ends.total + 1, ends.losses
-        if pod.cause is not None and run is not None and not pod.finished:
-            losses = (*losses[1 - MOST_KEPT :], RunnerLoss(pod.name, pod.since, pod.cause, *run, total))
-        self._ends[key] = RunnerEnds(*key, total, losses)
+        self._ends[key] = replace(ends, total=ends.total + 1)
+        if pod.cause is None or pod.finished:
+            return
+        if run is not None:
+            self._add_loss(pod, pod.cause, ends.total + 1, run)
+        # The listener names a runner's job some seconds after its start, and the pod may be gone by then.
+        elif lives is not None:
+            lives.await_run((pod.namespace, pod.name), partial(self._add_loss, pod, pod.cause, ends.total + 1))
+
+    def _add_loss(self, pod: RunnerPod, cause: LossCause, ordinal: int, run: Run) -> None:
+        key = pod.namespace, pod.scale_set
+        ends = self._ends.get(key) or RunnerEnds(*key, ordinal)
+        losses = (*ends.losses[1 - MOST_KEPT :], RunnerLoss(pod.name, pod.since, cause, *run, ordinal))
+        self._ends[key] = replace(ends, losses=tuple(sorted(losses, key=lambda loss: loss.ordinal)))

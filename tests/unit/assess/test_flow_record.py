@@ -163,3 +163,11 @@ def test_closed_standby_is_not_outperformed_by_the_active_member():
         return snapshot(at, west, github=github_obs(at, runners=starting(at)))
 
     assert play(600, board).member(WEST).seen is Health.DEGRADED
+
+
+def test_jobs_that_wait_for_a_cold_start_in_a_closed_member_do_not_stall_the_open_one():
+    def board(at):
+        cold = runners("west", at, wanted=3, running=0, reason=PULLING)
+        return snapshot(at, cold, github=github_obs(at, queue=queue(START, START, START)))
+
+    assert play(360, board).flows[EAST].service is Service.IDLE
