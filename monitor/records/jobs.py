@@ -269,9 +269,10 @@ class _Sources:
         if not recorded or not behind:
             return recorded
         member = max(behind, key=lambda one: (one.cluster in self.open, self._flow(one).shared_count))
-        flow, oldest, delays = self._flow(member), recorded[0].since, self.fleet.delays
+        flow, delays = self._flow(member), self.fleet.delays
+        oldest = min((recorded[0].since, *(at for one in behind for at in self._flow(one).queued_at[:1])))
         # Jobs from before the backlog began may never run.
-        begin = min((oldest, *(at for one in behind for at in self._flow(one).queued_at[:1]))) - delays.overtaken_by
+        begin = oldest - delays.overtaken_by
         end = self.assessment.at - delays.demand_lag
         listed = _queue_times(flow.shared_queue, flow.shared_count)[self._started_since_list(member) :]
         times = [max(at, oldest) for at in listed if begin <= at <= end]
@@ -370,7 +371,7 @@ class _Sources:
     def _gets_no_jobs(self) -> bool:
         """Return whether several listed jobs are delayed, and no open member has started one since they were queued."""
         flows = (self._flow(member) for member in self.pool.members if member.cluster in self.open)
-        delayed_before = self.assessment.at - DELAYED_AFTER
+        delayed_before = self.assessment.at - self.fleet.thresholds.pending_after
         return all(
             sum((flow.started_at or 0.0) < at <= delayed_before for at in flow.queued_at) >= SEVERAL_JOBS
             for flow in flows
@@ -420,9 +421,7 @@ class _Sources:
 
     def _state(self, member: Member, since: float) -> JobState:
         """Return the state of a job without a name. The search usually finds a stranded one long before this."""
-        flow = self._flow(member)
-        # A job that waits for its own pod has a runner, and times out by itself.
-        stuck = member.cluster not in self.open and flow.service is Service.STALLED and not flow.held
+        stuck = member.cluster not in self.open and self._flow(member).service is Service.STALLED
         return JobState.STRANDED if stuck and self.assessment.at - since >= self._queue_age(member) else JobState.QUEUED
 
     def _held_up(self, member: Member, jobs: Iterable[UnfinishedJob], before: PoolJobs) -> bool:

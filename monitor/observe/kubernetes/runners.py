@@ -63,7 +63,7 @@ PAGE = 250
 MOST_PAGES = 40
 EXAMPLES = 3
 _MOST_ARRIVALS = 100
-"""Most queued jobs of one set whose arrival is kept. The older ones count as having arrived with the first of these."""
+"""Most queued jobs of one set whose arrival is kept. These are the newest, so the waits remain lower bounds."""
 
 _MOST_REASONS = 10
 _INIT_ERROR = "Init:Error"

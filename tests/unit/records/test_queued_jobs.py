@@ -65,10 +65,10 @@ POOLS = {
         [100],
     ),
     "one listed job confirms one missing runner": ([flow(Service.SERVING, missing=3, listed=[5])] * 2, [0]),
-    "several jobs that never reach an idle member": ([flow(Service.IDLE, listed=[200, 100])], [200, 100]),
+    "several jobs that never reach an idle member": ([flow(Service.IDLE, listed=[200, 150])], [200, 150]),
     "a single such job may never run": ([flow(Service.IDLE, listed=[200])], []),
     "nor may those that another member has passed over": (
-        [flow(Service.IDLE, listed=[200, 100]), flow(Service.SERVING)],
+        [flow(Service.IDLE, listed=[200, 150]), flow(Service.SERVING)],
         [],
     ),
     "a cold start that takes as long as usual": ([flow(Service.SERVING, missing=2, waited=200)], [200, 0]),
