@@ -41,7 +41,7 @@ CAN_WAIT = gauge(
 )
 LACKED_JOBS = gauge(
     "switch_lacked_jobs",
-    "1 for a pool whose last switch is unverified only because no job arrived in time. Its alert is then a ticket.",
+    "1 for a pool whose last switch is unverified, but whose target runs jobs or has none. Its alert is a ticket.",
     "pool",
 )
 BLOCK = gauge("block", "1 for each condition that is blocking a needed switch.", "pool", "code")

@@ -47,7 +47,7 @@ def _is_unused(status: Status, member: Member) -> bool:
 
 
 def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
-    """Return whether a switch is unverified only because no job arrived in time, and its target looks healthy."""
+    """Return whether a switch is unverified, but its target has run a job since, or is healthy and has none."""
     state = status.pools.get(pool)
     if end.outcome is not Outcome.INCOMPLETE or state is None or pool not in status.fleet.pools:
         return False
