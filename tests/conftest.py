@@ -223,6 +223,18 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker("full")
         for heavy in components & {"node", "kube-apiserver", "image", "chromium"}:
             item.add_marker(pytest.mark.xdist_group(heavy))
+    _shorten_sweeps(items)
+
+
+def _shorten_sweeps(items: list[pytest.Item]) -> None:
+    """Mark the ``full`` cases of each ``sweep`` as ``slow``, except for the first."""
+    begun = set()
+    for item in items:
+        if item.get_closest_marker("sweep") and item.get_closest_marker("full") and not item.get_closest_marker("slow"):
+            test = item.nodeid.partition("[")[0]
+            if test in begun:
+                item.add_marker("slow")
+            begun.add(test)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -15,6 +15,7 @@ from monitor.onboard.check_facts import gather
 pytestmark = pytest.mark.anyio
 
 
+@pytest.mark.sweep
 @pytest.mark.real("arc-installed")
 @pytest.mark.parametrize("release", RELEASES)
 async def test_check_detection_and_failover_on_each_release(release: str, tmp_path: Path) -> None:

@@ -103,6 +103,7 @@ async def test_ghost_job_is_not_touched(tmp_path: Path) -> None:
     assert "stranded" not in outage.headline.title
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("standby", ["full", "cold"])
 async def test_job_that_waits_for_the_open_member_is_not_touched(tmp_path: Path, standby: str) -> None:
@@ -209,6 +210,7 @@ async def test_missing_permission_hands_the_jobs_to_the_operator(tmp_path: Path,
     assert job.why.endswith("The automatic re-run failed. 403 Resource not accessible by integration.")
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     ("automation", "policy", "re_run"),

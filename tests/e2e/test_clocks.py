@@ -49,6 +49,7 @@ async def drain(rig: Rig, seconds: float, *, sender_off: float = 0.0) -> float:
     return began + seconds
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("off", [HOUR, -HOUR])
 async def test_a_drain_ends_on_time_under_a_daemon_with_a_wrong_clock(tmp_path: Path, off: float) -> None:
     rig = Rig(tmp_path)
@@ -59,6 +60,7 @@ async def test_a_drain_ends_on_time_under_a_daemon_with_a_wrong_clock(tmp_path: 
     assert rig.clock.now() >= ends
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("off", [1200.0, -1200.0])
 async def test_a_drain_sent_from_a_machine_with_a_wrong_clock_lasts_as_long_as_asked(
     tmp_path: Path, off: float
@@ -70,6 +72,7 @@ async def test_a_drain_sent_from_a_machine_with_a_wrong_clock_lasts_as_long_as_a
     assert rig.clock.now() >= ends
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("off", [2 * HOUR, -2 * HOUR])
 async def test_a_cool_down_outlives_a_change_of_clocks(tmp_path: Path, off: float) -> None:
     rig = Rig(tmp_path)

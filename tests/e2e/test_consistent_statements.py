@@ -91,7 +91,7 @@ async def test_outage_of_several_pools_is_one_page(tmp_path: Path) -> None:
     assert (len(status.records.incidents), len(rig.witness.pages)) == (1, 1)
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_job_on_a_shed_member_is_in_the_incident(tmp_path: Path) -> None:
     rig = await settled(tmp_path, pools=["linux", "gpu"], jobs_every="0s", policy=RECOMMENDED)
     rig.world.add_workload("linux", EVERY_REPOSITORY, interval=120.0, duration=420.0)
@@ -162,12 +162,12 @@ async def test_page_and_incident_survive_a_restart(tmp_path: Path) -> None:
     assert [page.resolved_at > rig.clock.now() for page in rig.witness.pages] == [True]
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_one_listed_job_is_enough_when_a_reopened_member_stalls_again(tmp_path: Path) -> None:
     assert (await compare(with_recommended(named("E5")), tmp_path)).untrue == []
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_incident_lasts_while_its_backlog_grows_and_names_where_the_jobs_are(tmp_path: Path) -> None:
     seen = []
     assert (await compare(with_recommended(named("O4")), tmp_path, seen.append)).untrue == []
@@ -187,6 +187,7 @@ async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: P
     assert [wait for wait in rig.log.waits(rig.pools) if wait.until > status.at and status.at - wait.since > 60] == []
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     ("fault", "arguments", "minute", "seconds"),

@@ -17,6 +17,7 @@ FEWEST = {Rig: 20, ScaleSetGroupRig: 45, VariableRig: 7, EnterpriseRig: 16}
 """Requests of a switch, from the first read of a gate to the last one read back, at least."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", [pytest.param(one, marks=() if one is Rig else pytest.mark.full) for one in FEWEST])
 async def test_killed_at_any_request_of_a_switch_the_next_process_finishes_it(tmp_path: Path, kind: type[Rig]) -> None:
     """One daemon after the other on one store; a request that changes something is lost once, and lands once."""

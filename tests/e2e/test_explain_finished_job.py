@@ -56,6 +56,7 @@ async def test_drained_job_names_the_drain_instead_of_its_log(tmp_path):
     assert "drained" in (await site.rig.daemon.jobs.answer(site.address(job))).sentence
 
 
+@pytest.mark.slow
 async def test_pending_rerun_is_named_until_it_has_run(tmp_path):
     site = await Site(tmp_path, LISTED).start()
     await site.running(lasts=900.0, other_lasts=900.0)

@@ -82,7 +82,7 @@ async def test_paused_pool_names_the_closed_member_and_the_command_opens_it(tmp_
     assert rig.serving() == {HOME, AWAY}
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_standby_that_fails_every_job_is_closed_and_the_slow_member_stays_open(tmp_path):
     """The jobs that GitHub holds when the standby opens are lost to it: nothing shows its defect before."""
     rig = ScenarioRig(tmp_path, fleet=FleetPart(jobs_every="10s"))
@@ -162,7 +162,7 @@ async def test_pool_in_one_cluster_does_not_inherit_mode_auto(tmp_path):
     }
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_jobs_that_stay_queued_on_the_standby_after_the_variable_went_back_are_shown(tmp_path):
     _, rig = await play(named("J2b"), tmp_path, RigWithoutForecasts, judged=False)
     queued = sum(wait.until > rig.clock.now() for wait in rig.log.waits(["linux"]))

@@ -32,6 +32,7 @@ async def test_healthy_fleet_has_no_findings_and_no_writes(rig: GateRig) -> None
     assert rig.status.pools["linux"].open == (HOME,)
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 async def test_unhealthy_region_fails_over_and_fails_back_manually(rig: GateRig) -> None:
     await rig.run(SETTLED)
@@ -60,6 +61,7 @@ async def test_dry_run_lists_the_calls_that_the_switchover_makes(rig: GateRig) -
     assert len(sent) == plan.answer.count("PATCH ") + plan.answer.count("PUT ")
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 async def test_externally_reverted_fence_is_restored_three_times(rig: GateRig) -> None:
     await rig.run(SETTLED)

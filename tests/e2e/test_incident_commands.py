@@ -15,6 +15,7 @@ COMMAND = re.compile(r"`arc-monitor (switchover --back|resume|stranded) ([^`]+)`
 VERBS = {"switchover --back": Verb.FAILBACK, "resume": Verb.RESUME, "stranded": Verb.STRANDED}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("verb", "target", "serve", "named"),
     [

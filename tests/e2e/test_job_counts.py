@@ -31,6 +31,7 @@ def jobs(status: Status) -> PoolFlowDoc:
     return found
 
 
+@pytest.mark.slow
 async def test_job_counts_survive_a_restart(tmp_path: Path) -> None:
     rig = reading(tmp_path, metrics=True)
     status = await rig.run(1800.0)

@@ -60,6 +60,7 @@ async def rig(tmp_path):
     return made
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("minutes", [9, 26])
 async def test_job_left_behind_by_a_failover_is_stranded_in_every_view(rig, minutes):

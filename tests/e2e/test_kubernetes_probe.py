@@ -16,6 +16,7 @@ def evidence(status: Status, code: str) -> list[str]:
     return [item.text for found in status.assessment.findings if found.code == code for item in found.evidence]
 
 
+@pytest.mark.slow
 async def test_a_listener_that_restarts_every_quarter_of_an_hour_alerts_but_starts_no_switch(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes={"timing": {"cycle": "15s"}})
     await rig.run(SETTLED)

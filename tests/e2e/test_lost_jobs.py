@@ -59,6 +59,7 @@ class Site(Outage):
         return "\n".join(entry.sentence for entry in self.rig.status.history)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fault", "cause", "attempt"),
     [
@@ -84,6 +85,7 @@ async def test_only_a_job_whose_runner_was_taken_away_is_rerun(tmp_path, fault, 
     assert site.writes() == ["rerun-failed-jobs"] * (attempt - 1)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("automation", "policy", "run", "reason"),
     [
@@ -137,6 +139,7 @@ async def test_rerun_repeats_only_the_lost_job_and_its_dependents(tmp_path, jobs
     assert {one.name: one.attempt for one in site.rig.world.jobs.run(job.run_id).jobs} == attempts
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("by_author", "after", "checks", "reason"),
     [
@@ -249,6 +252,7 @@ async def test_paused_reruns_are_shown_and_resume_on_evidence_or_after_a_quiet_t
     assert (site.writes(), site.paused) == (["rerun-failed-jobs"] * 3, [])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("automation", [LISTED, {}], ids=["listed", "not listed"])
 @pytest.mark.parametrize(
     ("fault", "arguments", "lasts"),

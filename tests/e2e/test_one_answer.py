@@ -37,6 +37,7 @@ def mark(name):
     return () if name in QUICK else pytest.mark.full if name in IN_CI else pytest.mark.slow
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("name", [pytest.param(name, marks=mark(name)) for name in sorted(library())])
 async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_path):

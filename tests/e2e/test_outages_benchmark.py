@@ -17,6 +17,7 @@ def benchmark(*arguments):
     return subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_oracle_is_at_least_as_good_as_no_daemon(case):
     nobody, native, oracle = (play(Cell("biased", case, column, 1)) for column in (NOBODY, NATIVE, ORACLE))
@@ -28,6 +29,7 @@ def test_oracle_is_at_least_as_good_as_no_daemon(case):
         assert oracle.waited <= native.waited * 1.05
 
 
+@pytest.mark.slow
 def test_one_cell_is_explained():
     ended = benchmark("--variants", "even", "--cases", "down", "--columns", "tuned,oracle", "--seeds", "1", "--explain")
     assert ended.returncode == 0, ended.stderr

@@ -15,7 +15,7 @@ from monitor.system.http import HttpClient
 pytestmark = pytest.mark.anyio
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_a_daemon_decides_the_same_with_cheap_and_with_real_parts(tmp_path: Path) -> None:
     async def played(*, whole: bool) -> list[Any]:
         rig, found = Rig(tmp_path, seed=3, whole=whole), []

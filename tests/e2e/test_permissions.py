@@ -94,6 +94,7 @@ CASES = {
 WAYS = [(name, app) for name in CASES for app in (False, True)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("name", "app"), WAYS, ids=[f"{name}, {'App' if app else 'token'}" for name, app in WAYS])
 async def test_documented_permissions_are_sufficient(name: str, app: bool, tmp_path: Path) -> None:
     case = CASES[name]
@@ -142,6 +143,7 @@ UNSHOWN = ("set a variable", False, "organization_actions_variables", "read")
 """GitHub doesn't expose a fine-grained token's write permissions; only a write would reveal them."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("name", "app", "permission", "lesser"),
     lessened(),

@@ -180,6 +180,7 @@ async def test_poll_of_a_removed_target_is_discarded(tmp_path: Path) -> None:
     await rig.daemon.poll(f"cluster/{AWAY}")  # its last turn, which had begun already
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("seed", range(3))
 async def test_no_sequence_of_reloads_triggers_a_switch(tmp_path: Path, seed: int) -> None:

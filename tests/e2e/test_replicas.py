@@ -104,6 +104,7 @@ async def test_stopping_leader_hands_over_within_one_poll(tmp_path: Path) -> Non
     assert replicas.clock.now() - left <= RETRY
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("last", "lands"), [(1, True), (5, False), (9, True), (12, False)])
 async def test_a_leader_killed_between_two_requests_to_github_is_replaced(
     tmp_path: Path, last: int, *, lands: bool
@@ -118,6 +119,7 @@ async def test_a_leader_killed_between_two_requests_to_github_is_replaced(
     await is_finished_once(replicas)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("last", "lands"), [(5, True), (9, False), (13, True), (17, False), (25, True)])
 async def test_a_leader_killed_between_two_requests_to_the_store_is_replaced(
     tmp_path: Path, last: int, *, lands: bool

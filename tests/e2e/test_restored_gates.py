@@ -103,6 +103,7 @@ async def test_pool_without_a_working_gate_leads_the_status_with_its_command(tmp
     assert RESTORE in status.assessment.member(f"linux@{AWAY}").finding.hints
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     ("verb", "target", "arguments"),

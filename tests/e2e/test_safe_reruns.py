@@ -219,6 +219,7 @@ async def test_refused_cancellation_is_quoted_and_leaves_no_debt(tmp_path, statu
     await site.rig.run(180, lambda _: site.ran_away(job))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("meanwhile", ["pause", "failback", "restart"])
 async def test_cancelled_run_is_rerun_despite_interruptions(tmp_path, meanwhile):
     site = await Site(tmp_path).start()

@@ -62,6 +62,7 @@ def test_list_shows_every_scenario() -> None:
     assert set(library()) <= listed
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("code", "lasts", "status"), [("ClusterAccessDenied", "6m", 0), ("RegionDark", "1m", 1)])
 def test_a_file_is_played_and_judged(tmp_path: Path, code: str, lasts: str, status: int) -> None:
     path = tmp_path / "short.yaml"

@@ -28,14 +28,12 @@ IDS = {f"{letter}{number}" for letter, numbers in CATALOGUE.items() for number i
 QUICK = {"A1", "D1"}
 """The scenarios that `make test` plays: two listeners for one scale set, and a failover."""
 
-NIGHTLY = {"further", "pairs"}
-"""The folders whose scenarios only `make test-slow` plays. `.ci/run` plays all others."""
-
 
 def marks(name: str):
+    """`.ci/run` plays the catalogue, and `make test-slow` all other folders."""
     if name in QUICK:
         return ()
-    return pytest.mark.slow if library()[name].parent.name in NIGHTLY else pytest.mark.full
+    return pytest.mark.full if library()[name].parent.name == "catalogue" else pytest.mark.slow
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=marks(name)) for name in sorted(library())])

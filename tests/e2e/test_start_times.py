@@ -56,6 +56,7 @@ async def test_outage_of_45_seconds_does_not_trigger_failover(fault: str, tmp_pa
     assert not rig.switches(), rig.describe()
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("known", [True, False])
 async def test_learned_slow_nodes_do_not_trigger_failover(tmp_path: Path, *, known: bool) -> None:

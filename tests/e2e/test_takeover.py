@@ -114,6 +114,7 @@ TELLING = {"auto", "observe", "a shared gate"}
 """The stories that are most sensitive to changes in decisions."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=() if name in TELLING else pytest.mark.full) for name in STORIES]
 )
@@ -140,6 +141,7 @@ async def test_forecast_matches_the_outcome(tmp_path: Path, name: str) -> None:
         await stays_until_requested(rig, forecast)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("overflow", ["on-failure", pytest.param("never", marks=pytest.mark.full)])
 @pytest.mark.parametrize(
     "fault",

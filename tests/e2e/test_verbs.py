@@ -277,7 +277,7 @@ async def test_scheduled_drill_runs_only_while_everything_is_healthy(tmp_path: P
     assert rig.serving() == {HOME}
 
 
-@pytest.mark.full
+@pytest.mark.slow
 async def test_automatic_failback_waits_for_a_stable_recovery(tmp_path: Path) -> None:
     rig = await ready(tmp_path, failback="auto", failback_after="30m", cooldown="10m")
     rig.world.faults.start("region_dark", cluster=HOME)

@@ -36,6 +36,7 @@ def predicted(past: Past, *faults: str, horizon: float = 900.0) -> list[Decision
     return [walked.decided["linux"] for walked in imagine(found, fleet, imagined, horizon)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "fault", [f"cluster={HOME}:dark", "region=eu:dark", f"cluster={HOME}:half-dead", f"member=linux@{HOME}:pending"]
 )
@@ -84,6 +85,7 @@ def test_observe_mode_reports_what_it_would_do(past: Past) -> None:
     assert DecisionKind.ALERT in {decision.kind for decision in decisions if decision.wanted}
 
 
+@pytest.mark.slow
 def test_every_fault_can_be_applied_to_a_fleet(past: Past) -> None:
     names = {"cluster": HOME, "region": "eu", "member": f"linux@{HOME}", "github": "acme", "status-page": "github"}
     for kind, fault in FAULTS:

@@ -81,6 +81,7 @@ SPOILT: tuple[dict[str, Callable[[Site, str], str]], ...] = (
 )
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     "spoilt", SPOILT, ids=lambda value: " and".join(spoil.__name__.replace("_", " ") for spoil in value.values())
@@ -115,7 +116,7 @@ def test_local_problem_is_reported_as_no_data(
     assert served.serving() == {HOME}
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_second_daemon_on_a_store_follows_and_then_takes_over(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         first = site.start()

@@ -85,6 +85,7 @@ GITHUB: dict[str, tuple[Callable[[ServedWorld], AbstractContextManager[object]],
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("trouble", "expected"), GITHUB.values(), ids=list(GITHUB))
 def test_github_error_is_reported_without_failover(
     site: Site, served: ServedWorld, trouble: Callable[[ServedWorld], AbstractContextManager[object]], expected: str
@@ -130,6 +131,7 @@ def test_rejected_write_is_rolled_back_and_reported(
     assert served.serving() == {HOME}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("status", [409, 500, 503])
 def test_transient_write_error_is_retried_after_a_read(
     ask: Callable[..., CommandResult], served: ServedWorld, status: int
@@ -186,6 +188,7 @@ def elsewhere() -> Iterator[ServedWorld]:
         yield world
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=["TERM", "KILL"])
 def test_a_switch_interrupted_by_sigterm_is_finished_after_the_next_start(
     elsewhere: ServedWorld, tmp_path: Path, number: signal.Signals
@@ -220,6 +223,7 @@ main()
 """
 
 
+@pytest.mark.slow
 def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: ServedWorld, tmp_path: Path) -> None:
     """The timeout is 0.1 s here, and GitHub holds the running request for longer."""
     with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=LONG_TIMEOUTS) as site:

@@ -16,6 +16,7 @@ FIELDS = {"timestamp", "level", "event"}
 OUTSIDE = {"monitoring started", "stopping", "stopped", "SIGHUP received; reloading the configuration"}
 
 
+@pytest.mark.slow
 def test_log_lines_carry_the_ids_of_their_cycle_poll_and_switch(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json", "level": "debug"}) as site:
         daemon = site.start()

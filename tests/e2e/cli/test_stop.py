@@ -18,6 +18,7 @@ def asks(site: Site, target: str) -> Process:
     return Process(arguments, site.folder / "asked.log")
 
 
+@pytest.mark.slow
 def test_running_request_completes_and_the_next_start_resumes_the_switch(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json"}, timing=LONG_TIMEOUTS) as site:
         daemon, before, target = site.start(), served.serving(), other(served)
@@ -42,6 +43,7 @@ def test_running_request_completes_and_the_next_start_resumes_the_switch(served:
         assert "became leader" in daemon.output()
 
 
+@pytest.mark.slow
 def test_second_signal_stops_the_daemon_at_once(served: ServedWorld, tmp_path: Path) -> None:
     with new_site(tmp_path, served, timing=LONG_TIMEOUTS) as site:
         daemon = site.start()

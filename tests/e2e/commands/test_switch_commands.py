@@ -62,6 +62,7 @@ async def test_suggested_commands_complete_the_recovery(tmp_path: Path) -> None:
     assert {job.conclusion for job in running} == {"success"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("mode", "paused", "failed_before", "verb"),
     [

@@ -103,7 +103,7 @@ async def test_fence_that_never_reopens_is_found_harmful(tmp_path, monkeypatch):
     assert "waited" in (await compare(one_pool_hour(1, 37), tmp_path)).harm[0]
 
 
-@pytest.mark.full
+@pytest.mark.slow
 @pytest.mark.anyio
 async def test_gain_of_one_pool_does_not_pay_for_the_loss_of_another(tmp_path, monkeypatch):
     monkeypatch.setattr(PoolLoad, "depends_on", lambda *_: False)
@@ -111,6 +111,7 @@ async def test_gain_of_one_pool_does_not_pay_for_the_loss_of_another(tmp_path, m
     assert [text.partition(" waited")[0] for text in found.harm] == ["gpu: jobs"]
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.anyio
 @pytest.mark.parametrize(
@@ -121,6 +122,7 @@ async def test_temporary_step_that_never_ends_is_found_harmful(name, reason, ste
     assert any(f"{step} has not ended" in text for text in (await compare(named(name), tmp_path)).harm)
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.anyio
 @pytest.mark.parametrize(
@@ -144,6 +146,7 @@ async def test_hour_with_several_faults_does_no_harm_and_is_reported_correctly(s
     assert (found.harm, found.untrue) == ([], [])
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.anyio
 @pytest.mark.parametrize("number", [56, 102], ids=["runner group", "variable"])
@@ -151,7 +154,7 @@ async def test_region_whose_jobs_were_lost_in_its_outage_is_used_again(number, t
     assert (await compare(hour(122804, number), tmp_path)).harm == []
 
 
-@pytest.mark.full
+@pytest.mark.slow
 @pytest.mark.anyio
 async def test_idle_pool_that_was_closed_with_another_does_not_keep_the_overflow_open(tmp_path):
     assert (await compare(hour(122851, 188), tmp_path)).harm == []

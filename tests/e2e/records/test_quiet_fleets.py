@@ -98,6 +98,7 @@ class LargeRig(RecordingRig):
         return {**super().document(), "pools": pools, "defaults": {"mode": "propose"}}
 
 
+@pytest.mark.slow
 async def test_five_faults_in_sixty_pools_fit_one_screen(tmp_path):
     rig = LargeRig(tmp_path, regions=REGIONS, pools=(), interval=0)
     world = rig.world

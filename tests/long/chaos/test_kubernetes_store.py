@@ -57,6 +57,7 @@ async def _leads(_self: KubernetesLease) -> bool:
     return True
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", ["k-1", "k-2"])
 async def test_random_story_breaks_no_invariant(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: str) -> None:
     figures = Figures()

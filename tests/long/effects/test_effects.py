@@ -15,6 +15,7 @@ async def test_reruns_damage_no_workflow():
     assert (result.problems, result.touched > 0) == ([], True)
 
 
+@pytest.mark.slow
 async def test_jobs_of_repeatable_workflows_are_interrupted_and_a_reopened_region_hides_no_job():
     result = await play(12)
     assert (result.problems, result.interrupted > 0) == ([], True)

@@ -20,6 +20,7 @@ WAITED: dict[str, tuple[float | None, bool]] = {
 """Seconds after the fix from which jobs are stuck, and whether a failover is justified."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", WAITED)
 async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> None:
     since, right = WAITED[name]

@@ -4,6 +4,7 @@ import pytest
 from support.proof.fencing import Rules, explore
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     ("rules", "holds"),

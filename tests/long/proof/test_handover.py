@@ -24,6 +24,7 @@ WRITES = {Rig: 2, ScaleSetGroupRig: 2, VariableRig: 1}
 CASES = [(kind, 1 + at % writes, fate) for kind, writes in WRITES.items() for at, fate in enumerate(FATES)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "number", "fate"), CASES, ids=[f"{kind.__name__}-{number}-{fate[0]}" for kind, number, fate in CASES]
 )

@@ -146,6 +146,7 @@ def profile(kind: Kind) -> settings:
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 @pytest.mark.parametrize("name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in KINDS])
 def test_no_story_breaks_a_rule(name: str) -> None:

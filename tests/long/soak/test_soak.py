@@ -15,6 +15,7 @@ SEED = 2026
 PART, PARTS = 8, 4
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("part", range(PARTS))
 def test_no_switch_is_wrong_and_none_is_missed(part: int) -> None:
     figures = some(SEED, range(part * PART, (part + 1) * PART))

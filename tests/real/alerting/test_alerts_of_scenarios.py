@@ -32,11 +32,13 @@ def test_every_alert_has_a_test_situation() -> None:
     assert set(OF_SCENES) == set(SCENES)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("scenario", SCENARIOS)
 async def test_the_alerts_of_a_scenario_fire(scenario: str, tmp_path: Path) -> None:
     assert problems(await scrape(scenario, tmp_path), SCENARIOS[scenario], tmp_path) == ""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("scene", OF_SCENES)
 async def test_the_alerts_of_a_scene_fire(scene: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     stage = ScrapedRig(tmp_path, monkeypatch)

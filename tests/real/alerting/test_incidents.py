@@ -142,6 +142,7 @@ OUTAGES = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", OUTAGES)
 async def test_outage_is_one_incident_until_resolved(name: str, tmp_path: Path) -> None:
     outage = OUTAGES[name]

@@ -51,6 +51,7 @@ async def test_a_browser_without_scripts_gets_from_the_link_to_the_switch(tmp_pa
         assert "Confirmed by Ann" in await page.inner_text("main")
 
 
+@pytest.mark.sweep
 @pytest.mark.real("axe-core")
 @pytest.mark.parametrize(("scheme", "width"), [("light", PHONE), ("dark", DESKTOP)])
 async def test_each_step_fits_and_is_accessible(tmp_path: Path, scheme: str, width: int) -> None:

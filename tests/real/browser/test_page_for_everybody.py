@@ -74,6 +74,7 @@ VIEWS = {
 """Path, heading, and an element that is there once everything has loaded."""
 
 
+@pytest.mark.sweep
 @pytest.mark.real("axe-core")
 @pytest.mark.parametrize("view", VIEWS)
 def test_view_fits_and_is_accessible(browser: Browser, fleet: Shown, view: str) -> None:

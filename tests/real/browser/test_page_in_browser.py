@@ -82,6 +82,7 @@ def test_overview_updates_itself_and_announces_each_change_once(browser: Browser
     expect(page.get_by_role("searchbox")).to_be_focused()
 
 
+@pytest.mark.slow
 def test_mitigated_incident_stays_on_the_page(browser: Browser, site: WebServer) -> None:
     status = fleets.with_incident(healthy(), ["gpu-a100"], fleets.DOWN, Service.SERVING, 0)
     [incident] = status.records.incidents

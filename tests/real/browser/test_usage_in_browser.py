@@ -60,6 +60,7 @@ def site(request, tmp_path_factory):
     aside(store.close())
 
 
+@pytest.mark.sweep
 @pytest.mark.real("axe-core")
 @pytest.mark.parametrize(
     ("view", "path", "texts"),
@@ -105,6 +106,7 @@ def test_second_pool_gets_no_advice_on_a_standby(browser, site):
     page.close()
 
 
+@pytest.mark.slow
 def test_no_view_of_one_cluster_speaks_of_failover(browser):
     fleet = Fleet(
         {"east-1": Cluster("east-1", "us-east")}, {"gpu": pool_of("gpu", ["east-1"], Policy())}, (CONNECTION,)

@@ -34,6 +34,7 @@ def _site(stack: ExitStack, folder: Path, served: ServedWorld, kubeconfig: Path)
     return site, site.start()
 
 
+@pytest.mark.slow
 def test_a_killed_leader_is_replaced_and_commands_reach_the_new_one(
     plane: ControlPlane, served: ServedWorld, tmp_path: Path
 ) -> None:

@@ -75,6 +75,7 @@ async def assert_config_init_agrees(site):
     assert found == planned
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("world", "layout", "proof"),
     [

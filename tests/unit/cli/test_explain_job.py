@@ -298,7 +298,7 @@ def queue(served, label):
     return served.do(work)
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_command_works_with_and_without_a_configuration(served, tmp_path):
     address = queue(served, "linx")
     with new_site(tmp_path, served) as site:

@@ -81,6 +81,7 @@ class WithTickets(WithPagerDuty):
     severity = "ticket"
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("mode", ["propose", "observe"])
 async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str) -> None:
@@ -95,6 +96,7 @@ async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str
     assert still_open == 1
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("restart", ["never", "while it lasts", "after the repair"])
 async def test_ticket_that_becomes_an_outage_pages_once_and_is_resolved(tmp_path: Path, restart: str) -> None:

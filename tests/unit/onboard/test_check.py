@@ -284,6 +284,7 @@ BROKEN: dict[str, tuple[Break, dict[Key, str], str]] = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize("name", BROKEN)
 def test_each_problem_is_one_row_with_a_fix(name: str, site: Site, check: Check) -> None:
@@ -295,6 +296,7 @@ def test_each_problem_is_one_row_with_a_fix(name: str, site: Site, check: Check)
     assert hint in "".join(rows[key]["hint"] for key in wanted)
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     "breaks", [fault("api_unreachable", cluster=HOME), fault("api_slow", cluster=HOME, seconds=8.0)]

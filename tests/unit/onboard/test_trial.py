@@ -166,6 +166,7 @@ CONTRADICTIONS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(("names", "behave", "advice"), CONTRADICTIONS.values(), ids=CONTRADICTIONS)
 def test_contradiction_is_found_and_explained(here, github, names, behave, advice):

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.anyio
 SMALL = Organisation(groups=2, runners=20, repositories=3, sentinels=1, app=False)
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     "plan",

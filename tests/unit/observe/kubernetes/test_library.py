@@ -19,6 +19,7 @@ def test_credentials_do_not_import_the_synchronous_client():
     assert output_of(OURS, "import sys", f"print(sorted({unused} & sys.modules.keys()))") == "[]"
 
 
+@pytest.mark.sweep
 @pytest.mark.full
 @pytest.mark.parametrize(
     "statements",
