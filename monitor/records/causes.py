@@ -21,7 +21,7 @@ PAST_AFTER = 60.0
 _CATCHES_UP_FOR = 300.0
 """Seconds after a cause was last seen in which a scale set that starts jobs slowly is taken to be catching up."""
 
-_RESTART_TAKES = 90.0
+RESTART_TAKES = 90.0
 """Seconds for which a second problem must last to replace a known cause, so that a restart of ARC's pods doesn't."""
 
 _CODES = [rule.code for rule in RULES]
@@ -102,7 +102,7 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     if finding.code in SYMPTOMS:
         return known
     if Trait.SYMPTOM not in finding.traits:
-        return seen if status.at - (finding.since or 0.0) >= _RESTART_TAKES else known
+        return seen if status.at - (finding.since or 0.0) >= RESTART_TAKES else known
     stalled = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).service is Service.STALLED
     lasts = status.at - (known.seen_at or 0.0) > (PAST_AFTER if stalled else _CATCHES_UP_FOR)
     return seen if lasts else known
@@ -111,13 +111,13 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
 def _may_be_restart(finding: Finding, jobs: PoolJobs, status: Status) -> bool:
     """Return whether a problem began long after the jobs were queued, and is still brief or does not hold them up."""
     began, queued_since = finding.since or 0.0, jobs.waiting[0].since if jobs.waiting else status.at
-    if finding.health is Health.HEALTHY or Trait.SYMPTOM in finding.traits or began - queued_since <= _RESTART_TAKES:
+    if finding.health is Health.HEALTHY or Trait.SYMPTOM in finding.traits or began - queued_since <= RESTART_TAKES:
         return False
     # An upgrade can recreate the listener for minutes, while the jobs wait for a free runner or a node as before.
     wait_as_before = not finding.impact if jobs.service == Service.DOWN else waits_for_capacity(status, jobs)
     if finding.code != JOBS_FAIL and wait_as_before:
         return True
-    return finding.health is Health.FAILED and status.at - began < _RESTART_TAKES
+    return finding.health in {Health.FAILED, Health.BLIND} and status.at - began < RESTART_TAKES
 
 
 def waits_for_capacity(status: Status, jobs: PoolJobs) -> bool:

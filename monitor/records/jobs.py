@@ -15,7 +15,7 @@ from itertools import zip_longest
 from monitor.assess.flow import SEVERAL_JOBS
 from monitor.decide.stranded_jobs import shut_members, strands
 from monitor.model.fleet import Fleet, Member, Pool
-from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
+from monitor.model.flow import RECENT, UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
 from monitor.model.records import DELAYED_AFTER, UNKNOWN_JOBS, PoolJobs, UnfinishedJob
@@ -353,8 +353,13 @@ class _Sources:
 
     def _started_since_list(self, member: Member) -> int:
         """Return how many jobs of an outdated list may be running by now."""
-        since = self._flow(member).reused_since
-        if since is None or self.assessment.at - since < LIST_OUTDATED_AFTER:
+        own, now = self._flow(member), self.assessment.at
+        # Below its limit, a cluster that is starting runners knows its queue sooner than GitHub's list, which lags.
+        has_room = own.demand is not None and not own.demand.full and own.service is not Service.DOWN
+        if has_room and own.backlog and own.backlog.progressing and now - (own.started_at or 0.0) < RECENT:
+            return max(0, own.shared_count - own.backlog.missing)
+        since = own.reused_since
+        if since is None or now - since < LIST_OUTDATED_AFTER:
             return 0
         flows = (self._flow(one) for one in self.pool.members if one.queue_name == member.queue_name)
         read_at = since - self.fleet.timing.poll

@@ -11,7 +11,7 @@ from monitor.model.switch import Fence, SwitchKind
 from monitor.model.text import quoted
 from monitor.model.verdict import Finding, Health, SubjectKind, Verdict
 from monitor.records.alert_names import is_chore
-from monitor.records.causes import SYMPTOMS, newer_cause
+from monitor.records.causes import RESTART_TAKES, SYMPTOMS, newer_cause
 from monitor.records.urgency import first_step, rerun_step
 
 
@@ -55,6 +55,11 @@ def with_confirmed_cause(incident: JobIncident, members: Sequence[Member], statu
     if incident.cause.seen_at == status.at:
         return incident
     finding = _present_finding(incident.cause, [status.assessment.member(member.name) for member in members])
+    # A brief problem that began long after the jobs were queued, such as an upgrade of the API server, is no cause.
+    if finding is not None and (finding.since or 0.0) > max(
+        incident.started_at + RESTART_TAKES, status.at - RESTART_TAKES
+    ):
+        return incident
     return replace(incident, cause=newer_cause(incident.cause, finding, status))
 
 

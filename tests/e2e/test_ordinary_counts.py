@@ -129,3 +129,12 @@ async def test_upgrade_while_all_runners_have_long_jobs_is_not_the_cause_of_the_
         await rig.begin(fault("listener_rollout", lasts=1.0, cluster=HOME, scale_set="linux"))
         await rig.run(MINUTE)
     assert {incident.code for _, incident in (await rig.reported()).incidents_shown()} == {"AllBusy"}
+
+
+async def test_brief_outage_of_the_api_is_not_the_cause_of_a_full_pools_queue(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, STAGGERED_JOBS), REPOSITORIES[0]))
+    await rig.run(8 * MINUTE)
+    await rig.begin(fault("api_unreachable", lasts=50.0, cluster=HOME))
+    [incident] = (await rig.run(2 * MINUTE)).records.incidents
+    assert incident.cause.code == "AllBusy"

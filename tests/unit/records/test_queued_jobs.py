@@ -43,10 +43,10 @@ def test_count_and_waits_are_lower_bounds(service, readings, expected):
     assert waits(service, *readings) == expected
 
 
-def flow(service, *, missing=0, waited=0.0, listed=(), shared=None, arrived=(), **more):
+def flow(service, *, missing=0, waited=0.0, listed=(), shared=None, arrived=(), progressing=False, **more):
     """Return a flow; ``listed``, ``shared`` and ``arrived`` have the seconds for which each job has waited."""
     own, every, arrivals = (tuple(NOW - wait for wait in jobs) for jobs in (listed, shared or listed, arrived))
-    backlog = Backlog(Path.KUBERNETES, missing, waited, NOW, 0.0, missing=missing, arrived_at=arrivals)
+    backlog = Backlog(Path.KUBERNETES, missing, waited, NOW, 0.0, progressing, missing=missing, arrived_at=arrivals)
     lists = {"queued": len(own), "queued_at": own, "shared_queue": every, "shared_count": len(every)}
     return Flow(FlowState.UNKNOWN, service=service, backlog=backlog if missing else None, **lists, **more)
 
@@ -79,6 +79,20 @@ POOLS = {
     "jobs have started since the list was last read": (
         [flow(Service.FULL, listed=[200] * 3, reused_since=NOW - 120, started_at=NOW - 60, demand=Demand(NOW, 0, 2))],
         [200],
+    ),
+    "GitHub still lists jobs whose cold start is over": (
+        [
+            flow(
+                Service.SLOW,
+                missing=1,
+                waited=400,
+                listed=[400] * 3,
+                progressing=True,
+                started_at=NOW,
+                demand=Demand(NOW, 1),
+            )
+        ],
+        [400],
     ),
     "runners that are wanted for lost jobs": ([flow(Service.SLOW, missing=4, waited=300, surplus=3)], [300]),
 }
