@@ -171,3 +171,8 @@ def test_jobs_that_wait_for_a_cold_start_in_a_closed_member_do_not_stall_the_ope
         return snapshot(at, cold, github=github_obs(at, queue=queue(START, START, START)))
 
     assert play(360, board).flows[EAST].service is Service.IDLE
+
+
+def test_last_job_of_a_cold_start_keeps_the_age_of_its_runner():
+    cold = runners("east", START, wanted=4, running=3, reason=PULLING, queued_since=START - 200, counted_at=START)
+    assert play(0, lambda at: snapshot(at, cold)).flows[EAST].oldest == 200
