@@ -352,7 +352,6 @@ class Flow:
         queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
         shared_queue: when each job that GitHub lists for its labels was queued, also those of its peers and those
             that may never run. Of a long list it is a sample, and ``shared_count`` is the length.
-        reused_since: since when that list has been an earlier reading, to save requests; None if it is current.
         surplus: missing runners that may stand for no queued job, because their job was lost or has just ended.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
@@ -387,7 +386,6 @@ class Flow:
     queued_at: tuple[float, ...] = ()
     shared_queue: tuple[float, ...] = ()
     shared_count: int = 0
-    reused_since: float | None = None
     surplus: int = 0
     demand: Demand | None = None
     installed_as: tuple[str, str] | None = None

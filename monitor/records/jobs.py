@@ -38,9 +38,6 @@ A user may have cancelled it on purpose, and nothing else would ever resolve it.
 RUNNER_REMOVED_WITHIN = 90.0
 """Seconds for which ARC may go on asking for the runner of a job that has left the queue."""
 
-LIST_OUTDATED_AFTER = 90.0
-"""Seconds for which an earlier reading of GitHub's list counts in full, although jobs have started since."""
-
 BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
 """States in which jobs do not start within the usual time."""
 
@@ -352,18 +349,13 @@ class _Sources:
         return max(0, listed - self._started_since_list(member)) if listed and self._is_behind(member) else 0
 
     def _started_since_list(self, member: Member) -> int:
-        """Return how many jobs of an outdated list may be running by now."""
+        """Return how many of the listed jobs may be running by now."""
         own, now = self._flow(member), self.assessment.at
         # Below its limit, a cluster that is starting runners knows its queue sooner than GitHub's list, which lags.
         has_room = own.demand is not None and not own.demand.full and own.service is not Service.DOWN
         if has_room and own.backlog and own.backlog.progressing and now - (own.started_at or 0.0) < RECENT:
             return max(0, own.shared_count - own.backlog.missing)
-        since = own.reused_since
-        if since is None or now - since < LIST_OUTDATED_AFTER:
-            return 0
-        flows = (self._flow(one) for one in self.pool.members if one.queue_name == member.queue_name)
-        read_at = since - self.fleet.timing.poll
-        return sum(flow.demand.busy for flow in flows if flow.demand and (flow.started_at or 0.0) >= read_at)
+        return 0
 
     def _is_behind(self, member: Member) -> bool:
         """Return whether a member may have jobs that it does not start in time."""

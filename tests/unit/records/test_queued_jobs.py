@@ -76,10 +76,6 @@ POOLS = {
         [flow(Service.SLOW, missing=3, waited=300, arrived=[300, 280])],
         [300, 280, 0],
     ),
-    "jobs have started since the list was last read": (
-        [flow(Service.FULL, listed=[200] * 3, reused_since=NOW - 120, started_at=NOW - 60, demand=Demand(NOW, 0, 2))],
-        [200],
-    ),
     "GitHub still lists jobs whose cold start is over": (
         [
             flow(
