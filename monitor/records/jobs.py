@@ -306,9 +306,10 @@ class _Sources:
             unnamed = max(0, missing[member.name] - named[member.name])
             named_elsewhere = min(misplaced, unnamed) if self._flow(member).service in _STOPPED else 0
             misplaced -= named_elsewhere
-            # GitHub shows a job that waits for its own pod as running, so no search for queued jobs finds it.
-            held = min(unnamed, self._flow(member).held)
-            counts[member.name] = held if self._has_no_others(member) else unnamed - named_elsewhere
+            if self._has_no_others(member):
+                counts[member.name] = min(unnamed, self._missed_by_search(member, named.total()))
+            else:
+                counts[member.name] = unnamed - named_elsewhere
         return counts
 
     def _missing(self, member: Member) -> int:
@@ -341,6 +342,15 @@ class _Sources:
         runners = self.runners.get(member.name)
         left = next((one.stranded for one in reversed(self.switches) if member.name in shut_members(one)), None)
         return (runners is not None and runners.idle > 0) or (left is not None and left.complete)
+
+    def _missed_by_search(self, member: Member, named: int) -> int:
+        """Return how many jobs are seen to wait for a closed member, beyond the ``named`` ones that a search found."""
+        flow = self._flow(member)
+        # A job that is overdue while all open members keep up is not waiting for one of them.
+        keep_up = all(self._flow(one).service in KEEPS_UP for one in self.pool.members if one.cluster in self.open)
+        overdue = _queued_by(flow, self.assessment.at - self._queue_age(member)) if keep_up and flow.queued_at else 0
+        # GitHub shows a job that waits for its own pod as running, so no search for queued jobs finds it.
+        return flow.held + max(0, overdue - named)
 
     def _listed(self, member: Member) -> int:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""

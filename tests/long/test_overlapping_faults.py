@@ -21,6 +21,7 @@ HOURS = {
     "a canary is left in a closed cluster": (122851, 197),
     "a pending runner outlasts its job": (122851, 259),
     "a job turns out to be older": (122851, 275),
+    "the search misses jobs in a closed cluster": (122906, 20),
 }
 
 
