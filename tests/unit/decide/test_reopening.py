@@ -227,11 +227,12 @@ def test_gate_that_was_reopened_for_one_pool_is_not_closed_again_at_once_for_ano
     assert relief(with_history(scene, replace(intent(created_at=NOW - reopened_ago), **reopened)), "linux") == expected
 
 
-def test_broken_pool_keeps_the_gate_closed_if_the_standby_replaces_the_other_in_full():
+@pytest.mark.parametrize(("waited", "expected"), [(599.0, [BlockCode.NO_READY_TARGET]), (600.0, Routine.OVERFLOW)])
+def test_broken_pool_keeps_the_gate_closed_while_the_standby_replaces_the_other_in_full(waited, expected):
     scene = in_state((pool(), pool("gpu")), (US,), fences=(FENCE,)).flow(HOME, Service.DOWN)
-    scene.flow(f"gpu@{US}", Service.FULL, BEHIND, limit=20, running=20, waiting=1, oldest=600.0)
+    scene.flow(f"gpu@{US}", Service.FULL, BEHIND, limit=20, running=20, waiting=1, oldest=waited)
     scene.ready[HOME], scene.checked = False, "controller"
-    assert relief(scene, "gpu") == [BlockCode.NO_READY_TARGET]
+    assert relief(scene, "gpu") == expected
 
 
 @pytest.mark.parametrize(("running", "expected"), [(1, Routine.OVERFLOW_FAILED), (2, None)])
