@@ -157,7 +157,11 @@ class StrandingEvidence:
         pools = [pool for pool in self.fleet.pools.values() if pool.connection == connection]
         routing = JobRouting.of(pools, self.assessment.labels)
         by_labels: dict[frozenset[str], list[tuple[RunJobs, Job]]] = defaultdict(list)
+        canaries = {pool.canary_workflow for pool in pools if pool.canary_workflow}
         for run in runs:
+            # The daemon's own test job keeps no user waiting, and a re-run would go to the same member.
+            if any(canary.matches(run.repository, run.workflow) for canary in canaries):
+                continue
             for job in run.jobs:
                 # GitHub may list a job of an ended run as queued forever.
                 if job.status == "completed" or not run.conclusion:

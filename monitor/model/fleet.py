@@ -323,6 +323,10 @@ class CanaryWorkflow:
     file: str
     ref: str
 
+    def matches(self, repository: str, path: str) -> bool:
+        """Return whether it is the workflow with this path in a repository."""
+        return repository.casefold() == self.repository.casefold() and path.rpartition("/")[2] == self.file
+
 
 @dataclass(frozen=True, slots=True)
 class Pool:

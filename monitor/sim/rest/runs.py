@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from monitor.sim import shapes
-from monitor.sim.jobs import UNFINISHED, Job, JobState, Repository, Run
+from monitor.sim.jobs import UNFINISHED, Job, JobState, Repository, Run, Trigger
 from monitor.sim.middleware import Ask, Json, Problem, Reply, refused
 from monitor.sim.organization import Landed
 from monitor.sim.rest.reading import ORG, REPO, Row, Shaped, account, fields, invalid, missing, page, repository, value
@@ -228,6 +228,7 @@ def dispatch(ask: Ask) -> Reply:
     label, group = str(inputs.get("runs_on", "")), str(inputs.get("runner_group", ""))
     where = repository(ask)
     job = ask.world.github.queue_job(where, label, CANARY_SECONDS, pinned=group, canary=bool(group))
+    job.trigger = Trigger("workflow_dispatch", ask.names["workflow_id"])
     appliance = ask.api != ask.root
     if appliance or not value(body, "return_run_details", bool, False):
         return Reply(204, None, changed=True)
