@@ -14,6 +14,9 @@ from monitor.model.signal import Answer, Path
 from monitor.model.text import count, span
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Trait
 
+OFFLINE_WITHIN = 90.0
+"""Seconds for which GitHub may go on listing a dead runner as online."""
+
 
 def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
     """Return evidence that runners went offline after the cluster stopped responding, and none is online.
@@ -57,6 +60,13 @@ def recent_job_starts(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
             group = member.member.gate.group
             found.append(member.github_fact(f"a job started in runner group {group}", member.group_memory.started_at))
     return tuple(dict.fromkeys(found))
+
+
+def starts_without_api(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
+    """Return those of ``recent_job_starts`` that came after the cluster's API had failed."""
+    since = cluster.memory.api_down.since if cluster.memory.api_down else cluster.at
+    # A start is dated by the poll that sees it, so one from before the cluster became unreachable may look later.
+    return tuple(fact for fact in recent_job_starts(view, cluster) if fact.at > since + view.fleet.timing.poll)
 
 
 def _start_counts_for(view: View, member: MemberView) -> float:
@@ -111,6 +121,30 @@ def outage_evidence(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     return tuple(dict.fromkeys(found))
 
 
+def may_be_up(view: View, cluster: ClusterView) -> bool:
+    """Return whether a cluster's ``outage_evidence`` shows only that its jobs don't start, which has other causes too.
+
+    That is so if they were already stuck while its API responded, or if ARC still registers runners for them.
+    """
+    members, api_down = view.by_cluster.get(cluster.name, ()), cluster.memory.api_down
+    if api_down is None or any(lost_runners(member, view.fleet.timing.freshness) for member in members):
+        return False
+    return any(
+        _was_stuck(view, member, api_down.since) or _registers(view, member, api_down.since) for member in members
+    )
+
+
+def _was_stuck(view: View, member: MemberView, api_failed_at: float) -> bool:
+    """Return whether the last readings of a member's cluster showed that it could not start jobs."""
+    stuck, cut = member.memory.stuck, view.memory.flows[member.name].cut
+    return (stuck is not None and stuck.lasted > 0) or (cut is not None and cut.since < api_failed_at)
+
+
+def _registers(view: View, member: MemberView, api_failed_at: float) -> bool:
+    # A registration is dated by the poll that sees it, so one from before the failure may look later.
+    return not member.spread and member.group_memory.registered_at > api_failed_at + view.fleet.timing.freshness
+
+
 def overload(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     """Return evidence that an unresponsive cluster is up but starts no jobs, or too slowly; () if there is none.
 
@@ -125,6 +159,16 @@ def overload(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     waits = [one for member in members if not view.flows[member.name].at_limit and (one := late(view, member))]
     alive = starts or tuple(one for member in members if (one := outlived_api(member)))
     return tuple(dict.fromkeys((waits[0], *alive, *waits[1:]))) if waits and alive else ()
+
+
+def may_be_down(view: View, cluster: ClusterView) -> bool:
+    """Return whether the signs of life in a cluster's ``overload`` may all be from before its API failed."""
+    members, api_down, timing = view.by_cluster.get(cluster.name, ()), cluster.memory.api_down, view.fleet.timing
+    if api_down is None or starts_without_api(view, cluster):
+        return False
+    if any(lost_runners(member, timing.freshness) for member in members):
+        return True
+    return api_down.lasted < OFFLINE_WITHIN and any(map(still_online, members))
 
 
 _UNHEALTHY = (Health.DEGRADED, Health.FAILED)
