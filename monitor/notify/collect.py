@@ -280,17 +280,17 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
             "runbook_url": runbook_url("jobs-wait"),
             "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
         }
-        settles = 0.0 if overdue else _stand_in_delay(incident, status)
+        settles = 0.0 if overdue or _has_waited_for_alert(incident, status) else STAND_IN_AFTER
         alert = Alert({**labels, **own}, annotations, incident.started_at, settles=settles, restates=True)
         alerts.append(_at_page(alert, page_url))
     return alerts
 
 
-def _stand_in_delay(incident: JobIncident, status: Status) -> float:
-    """Return the seconds for which this process waits for a more specific alert. A restart does not prolong that."""
-    waited = status.snapshot.observer.started_at - (incident.paged_at or status.at)
+def _has_waited_for_alert(incident: JobIncident, status: Status) -> bool:
+    """Return whether the time for a more specific alert is up. Neither a restart nor a brief alert prolongs it."""
+    paged_at, started_at = incident.paged_at or status.at, status.snapshot.observer.started_at
     # If the earlier process waited to the end, it has paged. This one then needs the time to confirm the cause again.
-    return STAND_IN_AFTER - waited if 0 < waited < STAND_IN_AFTER else STAND_IN_AFTER
+    return started_at < paged_at + STAND_IN_AFTER <= status.at
 
 
 def _only_full(incident: JobIncident, status: Status) -> bool:

@@ -6,11 +6,10 @@ its own, which its incident takes over if one opens. When and why an incident be
 """
 
 import hashlib
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.model.flow import UNKNOWN_FLOW
-from monitor.model.member_name import member_name
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.switch import incident_id
@@ -71,10 +70,10 @@ def _may_relapse(incident: JobIncident, status: Status) -> bool:
     A scale set that was closed for a while looks healthy for lack of work. If the page ended then, each failed retry
     would page again.
     """
-    for pool in incident.open_pools:
-        state = status.pools.get(pool)
-        for cluster in incident.clusters if state else ():
-            flow = status.assessment.flows.get(member_name(pool, cluster), UNKNOWN_FLOW)
+    # The problem may come back in another pool of the cluster, which then joins the incident.
+    for cluster in incident.clusters if incident.open_pools else ():
+        for member in status.fleet.members_of(cluster):
+            state, flow = status.pools.get(member.pool), status.assessment.flows.get(member.name, UNKNOWN_FLOW)
             if state and flow.untested and state.fence(cluster) is None:
                 return True
     return False
@@ -83,8 +82,26 @@ def _may_relapse(incident: JobIncident, status: Status) -> bool:
 def _relieved(alert: Alert, mitigated: Collection[str]) -> Alert:
     """Return the page for a cause as a ticket if jobs run in spite of it."""
     if alert.incident in mitigated and alert.restates and "code" in alert.labels and alert.severity is Severity.PAGE:
-        return replace(alert, labels={**alert.labels, "severity": Severity.TICKET})
+        return _as_ticket(alert)
     return alert
+
+
+def _as_ticket(alert: Alert) -> Alert:
+    return replace(alert, labels={**alert.labels, "severity": Severity.TICKET})
+
+
+def _without_second_pages(
+    alerts: Iterable[Alert], sent: Iterable[Alert], of_incident: Mapping[str, Thread]
+) -> Iterator[Alert]:
+    """Yield the alerts. A ticket in a thread of its own stays one when it joins an incident that already pages."""
+    paging = {alert.thread.group: alert.incident for alert in sent if alert.thread and alert.severity is Severity.PAGE}
+    for alert in alerts:
+        if alert.incident and alert.thread and alert.severity is Severity.PAGE and alert.thread.group not in paging:
+            if alert.thread.group != of_incident[alert.incident].group and alert.incident in paging.values():
+                yield _as_ticket(alert)
+                continue
+            paging[alert.thread.group] = alert.incident
+        yield alert
 
 
 class _Places:
@@ -167,6 +184,7 @@ class Threads:
         )
         of_incident = dict(self._of_incident)
         attached = [self._with_thread(alert, of_fault, of_incident) for alert in ordered]
+        attached = [*_without_second_pages(attached, [*sent, *inherited], of_incident)]
         kept = _kept(attached, [alert for alert in sent if alert.incident in urgent])
         paged = {alert.incident for alert in (*attached, *kept) if alert.severity is Severity.PAGE}
         needed = (self._with_thread(one, of_fault, of_incident) for one in stand_ins if one.incident not in paged)

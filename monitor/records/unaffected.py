@@ -58,7 +58,9 @@ def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
     github = status.snapshot.github.get(status.fleet.pools[pool].connection)
     if github is None or github.queue is None or status.records.of(pool).older_than(DELAYED_AFTER, status.at):
         return False
-    return any(_starts_jobs(status, name) for name in targets)
+    # A newer switch has taken its place, and has an alert of its own if it fails.
+    superseded = any(pool in switch.pools for switch in status.running)
+    return superseded or any(_starts_jobs(status, name) for name in targets)
 
 
 def _starts_jobs(status: Status, member: str) -> bool:
