@@ -159,6 +159,12 @@ class Cycle:
         return self._runner_versions
 
     @property
+    def queued_before(self) -> set[int]:
+        """Return when the jobs were queued that an earlier process saw waiting."""
+        ledgers = self._earlier.ledgers.values() if self._earlier else ()
+        return {at for ledger in ledgers for at in ledger.shared_queue}
+
+    @property
     def resumed(self) -> bool:
         """Return whether the learned data of an earlier process was read, so that it may be overwritten."""
         return self._earlier is not None

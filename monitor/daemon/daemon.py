@@ -186,7 +186,8 @@ class Daemon:
             if self._components.probes.clusters.get(name) is cluster:  # else it was replaced
                 self.board.put_cluster(seen, late=late)
         elif kind == "github" and (connection := probes.github.get(name)):
-            found = await connection.poll(self._cycle.labels, self._cycle.runner_versions, self._needs())
+            cycle = self._cycle
+            found = await connection.poll(cycle.labels, cycle.runner_versions, self._needs(), cycle.queued_before)
             if self._components.probes.github.get(name) is connection:
                 self.board.put_github(found, late=late)
         elif kind == STATUS_PAGE and (page := probes.page):

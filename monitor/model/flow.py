@@ -221,6 +221,7 @@ class Ledger:
     started_at: float | None = None
     jobs: KeptTally = KeptTally()
     listed: KeptTally = KeptTally()
+    shared_queue: tuple[int, ...] = ()
 
 
 NO_LEDGER: Final = Ledger()
@@ -352,6 +353,7 @@ class Flow:
         queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
         shared_queue: when each job that GitHub lists for its labels was queued, also those of its peers and those
             that may never run. Of a long list it is a sample, and ``shared_count`` is the length.
+        started_since_list: jobs that it has started, at least, since GitHub's list was read.
         surplus: missing runners that may stand for no queued job, because their job was lost or has just ended.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
@@ -386,6 +388,7 @@ class Flow:
     queued_at: tuple[float, ...] = ()
     shared_queue: tuple[float, ...] = ()
     shared_count: int = 0
+    started_since_list: int = 0
     surplus: int = 0
     demand: Demand | None = None
     installed_as: tuple[str, str] | None = None
@@ -399,9 +402,8 @@ class Flow:
     def ledger(self, now: float) -> Ledger:
         """Return the state to store for a later process, with GitHub's listed jobs unless webhooks count the jobs."""
         jobs = self.jobs.kept(now)
-        return Ledger(
-            self.started_at, jobs, KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
-        )
+        listed = KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
+        return Ledger(self.started_at, jobs, listed, tuple(sorted(set(map(round, self.shared_queue)))))
 
 
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)

@@ -136,7 +136,15 @@ class QueuedJobs:
         """Return the jobs that were queued after ``begin`` and no later than ``end``; all if that is unknown."""
         if not self.created or (begin < self.created[0] and self.created[-1] <= end):
             return self
-        found = tuple(at for at in self.created if begin < at <= end)
+        return self._only(tuple(at for at in self.created if begin < at <= end))
+
+    def without_oldest(self, jobs: int) -> "QueuedJobs":
+        """Return all but so many of the oldest jobs; all if their times are unknown."""
+        if not self.created or not jobs:
+            return self
+        return self._only(self.created[jobs * len(self.created) // self.count :])
+
+    def _only(self, found: tuple[float, ...]) -> "QueuedJobs":
         if not found:
             return QueuedJobs(self.label, 0, None, partial=self.partial)
         share = len(found) / len(self.created)
@@ -389,6 +397,7 @@ class GitHubObservation:
         member_queues: by member name, the jobs that it can take; only for the pools of restricted jobs.
         without_access: by scale set, queued jobs of the sentinel repositories that none of the pools' runner groups
             allows. They are not in ``queue``.
+        held_jobs: ids of the jobs that this poll saw waiting for an approval or for their turn, not for a runner.
     """
 
     connection: str
@@ -416,6 +425,7 @@ class GitHubObservation:
     kinds: tuple[JobKind, ...] = ()
     member_queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
     without_access: Mapping[str, QueuedJobs] = field(default_factory=dict)
+    held_jobs: tuple[int, ...] = ()
 
 
 def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:

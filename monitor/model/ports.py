@@ -1,6 +1,6 @@
 """Interfaces to the outside world, as Protocols. Fakes and real implementations pass the same tests."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -119,6 +119,7 @@ class GitHubProbe(Protocol):
         labels: FurtherLabels | None = None,
         runner_versions: RunnerVersions | None = None,
         needs: Needs | None = None,
+        queued_before: Collection[int] = (),
     ) -> GitHubObservation:
         """Poll once.
 
@@ -126,6 +127,7 @@ class GitHubProbe(Protocol):
             labels: known labels of scale sets in addition to their names.
             runner_versions: versions whose end-of-life date should be read from GitHub.
             needs: where GitHub's runner lists are needed; None for everywhere.
+            queued_before: when the jobs were queued that an earlier process saw waiting.
         """
 
     async def close(self) -> None:

@@ -228,7 +228,8 @@ class JobKeeper:
             if run[0] in self._refused_until or not github.url.covers(run[0]):
                 continue
             try:
-                self._reports.update((report.runner, report) for report in await github.read(run))
+                reports = map(self._waits.without_hold, await github.read(run))
+                self._reports.update((report.runner, report) for report in reports)
             except Unauthorised as error:
                 # The token may lack this repository, and each refusal counts against the rate limit.
                 log.debug("failed to read a run for the job log", repository=run[0], reason=str(error))

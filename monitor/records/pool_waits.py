@@ -1,15 +1,16 @@
 """Remember when each pool had waiting jobs, to explain a job's queue time after it has ended.
 
 GitHub's ``created_at`` includes the time for which an approval or a concurrency group held a job. If a pool kept up for
-a while after a job was created, and the job did not start, then it was held and not queued.
+a while after a job was created, and the job did not start, then it was held and not queued. While a pool is
+behind, a hold is known only if a poll of GitHub has seen it.
 """
 
-from collections import defaultdict, deque
+from collections import OrderedDict, defaultdict, deque
 from typing import Final
 
 from monitor.model.fleet import Pool
 from monitor.model.flow import UNKNOWN_FLOW
-from monitor.model.job_log import JobRow
+from monitor.model.job_log import JobReport, JobRow
 from monitor.model.member_name import member_name
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.status import Status
@@ -20,6 +21,7 @@ UNNOTICED: Final = 60
 """Seconds for which a job can wait without a poll showing it; at least four polls."""
 
 _MOST_PERIODS = 50
+_MOST_HELD = 10_000
 
 
 class _Periods:
@@ -48,6 +50,7 @@ class PoolWaits:
         self._behind: dict[str, _Periods] = defaultdict(_Periods)
         self._full: dict[str, _Periods] = defaultdict(_Periods)
         self._stopped: dict[str, _Periods] = defaultdict(_Periods)
+        self._held_until: OrderedDict[int, float] = OrderedDict()
         self._at = 0.0
         self._poll = 0.0
 
@@ -67,7 +70,16 @@ class PoolWaits:
             for member, flow in zip(pool.members, flows, strict=True):
                 if flow.service in {Service.STALLED, Service.DOWN}:
                     self._stopped[member.name].add(now, now, self._slack)
+        for seen in status.snapshot.github.values():
+            self._held_until.update(dict.fromkeys(seen.held_jobs, seen.at))
+        while len(self._held_until) > _MOST_HELD:
+            self._held_until.popitem(last=False)
         self._at = now
+
+    def without_hold(self, report: JobReport) -> JobReport:
+        """Return a report as if its job had been created when it was last seen to be held."""
+        held_until = self._held_until.get(report.job_id)
+        return report if held_until is None else report._replace(created_at=int(held_until))
 
     @property
     def _slack(self) -> float:

@@ -9,7 +9,7 @@ import asyncio
 import math
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -309,9 +309,11 @@ class RestProbe:
         labels: FurtherLabels | None = None,
         runner_versions: RunnerVersions | None = None,
         needs: Needs | None = None,
+        queued_before: Collection[int] = (),
     ) -> GitHubObservation:
         """Poll once, within two request timeouts. Errors are reported in the signal and the gaps."""
         self._learn(labels or {})
+        self._queues.queued_before = queued_before
         at = self._clock.now()
         gaps: list[Gap] = []
         part = self._part(gaps)
@@ -365,6 +367,7 @@ class RestProbe:
             kinds=kinds.kinds,
             member_queues=kinds.member_queues,
             without_access=queue_of(shut_out, self._routing, whole=False),
+            held_jobs=polled.held_jobs if polled else (),
             runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
         )

@@ -11,7 +11,6 @@ import math
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from itertools import zip_longest
 from typing import Final, TypeVar
 
 from monitor.model.errors import MonitorError, Transient
@@ -77,8 +76,11 @@ class ReadBudget:
         rate = (others - before) / max(now - began, _SETTLED)
         needed = _MARGIN * left * rate
         beyond = max(0, budget.remaining - self._client.reserve)
-        share = max(0.0, min(beyond / 2, beyond - needed))
-        ceiling = max(MONITORING * budget.limit / HOUR - rate, SENTINELS_AT_LEAST * budget.limit / HOUR)
+        least = SENTINELS_AT_LEAST * budget.limit / HOUR
+        # The search for stranded jobs comes in bursts, so early in the hour the others seem to need everything.
+        guaranteed = least * left if beyond > budget.limit / 2 else 0.0
+        share = max(guaranteed, min(beyond / 2, beyond - needed))
+        ceiling = max(MONITORING * budget.limit / HOUR - rate, least)
         self._saved = min(self._saved + passed * min(share / left, ceiling), SAVED, share)
         return max(0, int(self._saved))
 
@@ -123,6 +125,12 @@ PROMPT = 60.0
 Otherwise an approval may have taken the time. GitHub does not report when a job was queued, but its run changes at that
 time, if only from ``waiting`` to ``queued``. So queue time is counted from the run's last change.
 """
+
+READ_AFTER = 70.0
+"""Seconds after which a part of the runs is read, if the budget does not cover them all."""
+
+QUEUED_RUNS_FIRST = 4
+"""Runs in the status ``queued`` that are read for each other one, as they are sure to have a queued job."""
 
 HELD_FOR = 180.0
 """Seconds for which the last result is reused if there is no budget; after that, queued jobs are unknown."""
@@ -198,16 +206,18 @@ class Waiting:
     Attributes:
         jobs: those that may go to a watched scale set, that name one, or that have no labels.
         unopened: runs whose jobs were not read recently; a scale set without a known job may have one there.
+        held_jobs: as in ``GitHubObservation``.
     """
 
     at: float
     jobs: tuple[WaitingJob, ...]
     unopened: int = 0
+    held_jobs: tuple[int, ...] = ()
 
     def held(self, now: float) -> "Waiting":
         """Return the same result at a later time, with the jobs' age unchanged."""
         jobs = tuple(replace(job, created_at=job.created_at + now - self.at, reused=True) for job in self.jobs)
-        return replace(self, at=now, jobs=jobs)
+        return replace(self, at=now, jobs=jobs, held_jobs=())
 
 
 @dataclass(frozen=True, slots=True)
@@ -262,6 +272,7 @@ class QueueReader:
 
     Attributes:
         overtaken: as in ``GitHubObservation``; ``outcomes`` likewise.
+        queued_before: when the jobs were queued that an earlier process saw waiting.
     """
 
     def __init__(
@@ -274,6 +285,8 @@ class QueueReader:
     ) -> None:
         self.overtaken: Mapping[str, float] = {}
         self.outcomes: Mapping[str, JobCounts] = {}
+        self.queued_before: Collection[int] = ()
+        self._began_at = clock.now()
         self._starts = starts or JobStarts()
         self._canary_paths = tuple(f"/repos/{name}/" for name in canaries)
         self._client = client
@@ -309,7 +322,7 @@ class QueueReader:
     async def read(self, routing: JobRouting, *, outcomes: bool = False) -> Waiting:
         """Read queued jobs if the budget allows as many requests as last time; otherwise return the last result.
 
-        After ``HELD_FOR`` seconds, as many runs are read as the budget allows. Jobs that can't go to any scale set of
+        After ``READ_AFTER`` seconds, as many runs are read as the budget allows. Jobs that can't go to any scale set of
         ``routing`` are left out. With ``outcomes``, the runs that have just ended are read too, if requests are left.
 
         Raises:
@@ -318,9 +331,10 @@ class QueueReader:
         self._routing = routing
         now, spare = self._clock.now(), self._spare.requests()
         if spare < min(self._cost, SAVED):
-            if self._last is not None and now - self._last.at <= HELD_FOR:
+            can_read_some = spare > len(STATUSES) * len(self._repositories)
+            if self._last is not None and now - self._last.at <= (READ_AFTER if can_read_some else HELD_FOR):
                 return self._last.held(now)
-            if spare <= 2 * len(self._repositories):
+            if not can_read_some:
                 raise Transient(f"queue polling paused ({self._spare.why})", cause=UnknownCause.STALE)
         self._cost = 0
         try:
@@ -340,9 +354,10 @@ class QueueReader:
         self._opened = {path: self._opened[path] for path in (*listed, *held) if path in self._opened}
         slow = sorted(held, key=self._turn)[: min(HELD_RUNS_PER_POLL, max(1, most // 4))]
         still_queued = self._still_queued(lists, now)
-        paths = (*slow, *self._chosen([one.paths for one in lists], still_queued))[:most]
+        paths = (*slow, *self._chosen(lists, still_queued))[:most]
         changed = {path: at for one in lists for path, at in one.changed.items()}
         waiting = {job.id: job for path, job in still_queued.items() if path not in paths}
+        held_jobs: list[int] = []
         for path, jobs in zip(paths, await gather_all(map(self._jobs, paths)), strict=True):
             if len(self._asked) < _MOST_ASKED:
                 self._asked.update(folded(one.labels) for one in jobs)
@@ -360,12 +375,13 @@ class QueueReader:
             newest = max(found.values(), default=None) if all_watched else None
             self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun, newest)
             waiting |= found
+            held_jobs += (job.id for job in jobs if job.status in HELD_STATUSES)
             self._note_overtaking(path, jobs)
         await gather_all(map(self._count_outcome, ended[: min(ENDED_RUNS_PER_POLL, most - len(paths))]))
         unread = sum(not self._known(path, now, math.inf) for path in held)
         unread += sum(not self._known(path, now, HELD_FOR) for path in listed)
         unlisted = sum(max(0, one.total - len(one.paths)) for one in lists)
-        return Waiting(now, tuple(waiting.values()), unread + unlisted)
+        return Waiting(now, tuple(waiting.values()), unread + unlisted, tuple(held_jobs))
 
     def _still_queued(self, lists: list[_Runs], now: float) -> dict[str, WaitingJob]:
         """Return a job for each run that GitHub lists as queued, and that has not changed since its jobs were read.
@@ -421,16 +437,19 @@ class QueueReader:
             return 0.0
         return -1.0 if opened.since else opened.at
 
-    def _chosen(self, lists: list[tuple[str, ...]], still_queued: Collection[str]) -> tuple[str, ...]:
-        """Return the runs to read: the first of each list, then the second of each, and so on.
+    def _chosen(self, lists: list[_Runs], still_queued: Collection[str]) -> tuple[str, ...]:
+        """Return the runs to read, from all lists in turn.
 
         A run that is ``still_queued`` with its only waiting job comes last, because reading it would add nothing.
         """
         counted = {path for path in still_queued if len(self._opened[path].since) == 1}
-        ordered = [sorted(paths, key=lambda path: (path in counted, self._turn(path))) for paths in lists]
-        rows = zip_longest(*(paths[:RUNS_PER_STATUS] for paths in ordered))
-        chosen = dict.fromkeys(path for row in rows for path in row if path is not None)
-        return tuple(sorted(chosen, key=counted.__contains__))
+        rounds: dict[str, float] = {}
+        for runs in lists:
+            per_round = QUEUED_RUNS_FIRST if runs.status == "queued" else 1
+            ordered = sorted(runs.paths, key=lambda path: (path in counted, self._turn(path)))
+            for position, path in enumerate(ordered[:RUNS_PER_STATUS]):
+                rounds.setdefault(path, (position + 1) / per_round)
+        return tuple(sorted(rounds, key=lambda path: (path in counted, rounds[path])))
 
     async def _runs(self, path: str, status: str) -> _Runs:
         """Return the newest and the oldest runs with this status.
@@ -511,10 +530,17 @@ class QueueReader:
         created_at = by_our_clock(job.created_at, self._client.skew)
         queued_at = created_at if now - created_at < PROMPT and not exact else max(created_at, since)
         queued_at = before.get(job.id, queued_at)
+        # After a restart, the jobs of a large run would otherwise seem to be as new as the last start of one of them.
+        if queued_at < self._began_at + PROMPT and self._was_seen_queued(created_at):
+            queued_at = created_at
         if now - queued_at >= QUEUED_AT_MOST:
             return None
         group = "" if job.labels else self._starts.group_of((_runs_path(run), job.name))
         return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "", group)
+
+    def _was_seen_queued(self, created_at: float) -> bool:
+        # Each process estimates GitHub's clock anew, to within a second or two.
+        return any(round(created_at) + seconds in self.queued_before for seconds in range(-2, 3))
 
 
 def _runs_path(run: str) -> str:
