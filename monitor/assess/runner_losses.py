@@ -71,8 +71,15 @@ def surplus_runners(view: View, member: MemberView) -> int:
 
     ARC wants a runner for each job until GitHub reports its end. For a lost job, that can take ten minutes.
     """
+    stuck, cut = member.memory.stuck, view.memory.flows[member.name].cut
+    # Without a listener, no job can have asked for new runners. ARC only keeps up the number that it was last given.
+    if member.listener_down and stuck and cut and stuck.since > cut.since + view.fleet.delays.demand_lag:
+        return member.wanted
     # A drain may also have evicted the listener, which then hears of the end only after its restart.
     restarted = member.listener is None or (member.listener.ran_for or 0.0) < view.fleet.delays.demand_lag
+    # The jobs of a closed member may have been cancelled while it had no listener.
+    if restarted and member.listener is not None and not member.expected:
+        return member.wanted
     unended = (loss for loss in losses_of(view, member) if restarted or loss.state is LossState.SEEN)
     just_lost = sum(view.now - loss.at <= _OFFLINE_WITHIN for loss in unended)
     return max(offline_with_job(member), just_lost) + member.memory.just_ended

@@ -263,7 +263,7 @@ class JobIncident:
         failed_over_to: the targets of its finished failovers; ``overflowed_to`` those of its overflows.
         cause_remains: whether the cause was still there when its jobs were last seen to run.
         cause_gone_at: when it was closed, if it stayed mitigated after it was resolved.
-        paged_at: when its ``severity`` became a page, which it then stays.
+        paged_at: when it last began to need a person. Its ``severity`` stays a page from the first time on.
         page_ended: whether its jobs have run again since then, and have not needed a person again.
     """
 
@@ -376,6 +376,7 @@ class PoolJobs:
         by_member: the same jobs as each member's readings show them. The next cycle takes their ages from here.
         queue_known: whether a source would show a queued job.
         held_up: names of the members whose jobs are queued for too long, are stranded or fail; the open ones first.
+        bypassed: names of the open members that are down, while another one is seen to start all jobs on time.
         searched: whether the search for stranded jobs has covered everything, so that their number is exact.
         searching: names of the closed members that may still turn out to have stranded jobs.
         limit: the sum of ``maxRunners`` of the open members; None if one has no limit.
@@ -391,6 +392,7 @@ class PoolJobs:
     running: int | None = None
     limit: int | None = None
     by_member: tuple[UnfinishedJob, ...] = ()
+    bypassed: frozenset[str] = frozenset()
 
     @property
     def queued(self) -> int | None:

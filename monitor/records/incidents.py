@@ -102,7 +102,7 @@ class IncidentTracker:
         }
         for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
             if name not in inside or self._left_unwatched(self._current[inside[name]], harm, status.at):
-                self._join(harm, status, step)
+                self._join(harm, harms, status, step)
         entries: list[HistoryEntry] = []
         for incident in tuple(self._current.values()):
             advanced = self._advanced(incident, harms, jobs, status, step)
@@ -120,9 +120,9 @@ class IncidentTracker:
         self._current[incident.id] = replace(incident, open_pools=others)
         return True
 
-    def _join(self, harm: Harm, status: Status, step: CycleSamples) -> None:
+    def _join(self, harm: Harm, harms: Mapping[str, Harm], status: Status, step: CycleSamples) -> None:
         name, now = harm.pool.name, status.at
-        incident = next((one for one in self._current.values() if _explains(one, harm, now)), None)
+        incident = next((one for one in self._current.values() if _explains(one, harm, harms, now)), None)
         if incident is None:
             new_id = incident_id(harm.since, hashlib.sha256(f"{name} {now}".encode()).hexdigest()[:4])
             incident = JobIncident(
@@ -196,7 +196,7 @@ class IncidentTracker:
             self._urgent_since.pop(incident.id, None)
             return replace(incident, page_ended=has_paged)
         if has_paged:
-            return replace(incident, page_ended=False)
+            return replace(incident, page_ended=False, paged_at=status.at)
         if status.at - self._urgent_since.setdefault(incident.id, status.at) < URGENT_AFTER:
             return incident
         del self._urgent_since[incident.id]
@@ -347,7 +347,8 @@ def _can_tell(status: Status, name: str, jobs: PoolJobs) -> bool:
         return False
     assessment, pool = status.assessment, status.fleet.pools[name]
     opened = open_clusters(assessment, pool, status.pools.get(name))
-    flows = (assessment.flows.get(member.name) for member in pool.members if member.cluster in opened)
+    in_use = (member for member in pool.members if member.cluster in opened and member.name not in jobs.bypassed)
+    flows = (assessment.flows.get(member.name) for member in in_use)
     unclear = any(flow is None or flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows)
     return bool(opened) and not unclear and not any(name in switch.pools for switch in status.running)
 
@@ -362,10 +363,13 @@ def _may_be_stranded(status: Status, jobs: PoolJobs) -> bool:
     return any(status.assessment.flows[name].service in {Service.DOWN, Service.STALLED} for name in jobs.searching)
 
 
-def _explains(incident: JobIncident, harm: Harm, now: float) -> bool:
-    """Return whether an open incident has the same cause in the same place."""
+def _explains(incident: JobIncident, harm: Harm, harms: Mapping[str, Harm], now: float) -> bool:
+    """Return whether an open incident has the same cause in the same place; ``harms`` are those of all pools."""
     if not incident.open_pools or now - incident.updated_at >= UNWATCHED:
         return False
+    # The same finding may have hit one of its pools only in this cycle, so that its record doesn't show that yet.
+    if harm.finding and any(harms[name].finding == harm.finding for name in incident.open_pools if name in harms):
+        return True
     same = incident.cause.code == harm.cause.code
     if not harm.clusters:
         return same
@@ -373,6 +377,9 @@ def _explains(incident: JobIncident, harm: Harm, now: float) -> bool:
         return False
     # A problem of the whole cluster also holds up the jobs that were waiting there already.
     if harm.cause.wide and incident.jobs_wait:
+        return True
+    # A pool that had left the incident gets stuck in the same cluster again, before a rule has named the cause.
+    if not harm.cause.code and harm.pool.name in incident.pools and incident.jobs_wait:
         return True
     vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
     return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)

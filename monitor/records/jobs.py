@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from itertools import zip_longest
 
 from monitor.assess.flow import SEVERAL_JOBS
-from monitor.decide.stranded_jobs import shut_members, strands
-from monitor.model.fleet import Fleet, Member, Pool
+from monitor.decide.stranded_jobs import LONGEST_INTERVAL, shut_members, strands
+from monitor.model.fleet import Fleet, Member, Pool, Thresholds
 from monitor.model.flow import RECENT, UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
@@ -42,6 +42,9 @@ BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
 """States in which jobs do not start within the usual time."""
 
 _STOPPED = frozenset({Service.STALLED, Service.DOWN})
+_RECOVERED_BELOW = {Service.DOWN: 0.0, Service.STALLED: 0.0, Service.SLOW: DELAYED_AFTER}
+"""The wait in seconds below which jobs are no longer held up. In other states, that is half of ``queue_age``."""
+
 _HARMED = frozenset({FlowState.PARTLY, FlowState.STOPPED})
 _WORST_FIRST = (
     Service.DOWN,
@@ -131,14 +134,14 @@ class _Sources:
     def record(self, before: PoolJobs, reruns: Sequence[RescuedRun]) -> PoolJobs:
         opened = [member for member in self.pool.members if member.cluster in self.open]
         named = self._named() if self.switches else []
-        left_behind = [job for job in named if job.state is not JobState.LOST]
+        left_behind = self._without_started([job for job in named if job.state is not JobState.LOST])
         queued = sorted(self._unnamed(left_behind, before), key=_since)
         again = list(self._being_rerun(reruns, named)) if reruns else []
         # The re-runs are among the jobs without a name, as far as GitHub has assigned them.
         waiting = sorted([*left_behind, *again, *queued[len(again) :]], key=_since)
         if blocked := self._blocked(waiting):
             waiting = sorted([*waiting, *blocked], key=_since)
-        waiting = self._completed_from_list(waiting)
+        waiting = self._with_stranded(self._completed_from_list(waiting))
         lost = [job for job in named if job.state is JobState.LOST]
         flows = [self._flow(member) for member in opened]
         counts = (_busy(self._flow(member), self.runners.get(member.name)) for member in self.pool.members)
@@ -152,6 +155,7 @@ class _Sources:
             lost=tuple(lost),
             queue_known=any(map(shows_queue, flows)),
             held_up=tuple(one.name for one in members if self._held_up(one, waiting, before)),
+            bypassed=frozenset(member.name for member in opened if self._is_bypassed(member, waiting)),
             searched=all(job.found for job in waiting if job.state is JobState.STRANDED)
             and all(left.complete for left in self._searches() if left.standing),
             searching=self._searching() if self.switches else frozenset(),
@@ -162,8 +166,8 @@ class _Sources:
     def _flow(self, member: Member) -> Flow:
         return self.assessment.flows.get(member.name, UNKNOWN_FLOW)
 
-    def _queue_age(self, member: Member) -> float:
-        return self.assessment.thresholds.get(member.name, self.fleet.thresholds).queue_age
+    def _thresholds(self, member: Member) -> Thresholds:
+        return self.assessment.thresholds.get(member.name, self.fleet.thresholds)
 
     def _searches(self) -> list[LeftBehind]:
         return [switch.stranded for switch in self.switches if switch.stranded is not None]
@@ -200,6 +204,18 @@ class _Sources:
         if fullest and newest and any(newest.member == member.name for member in self.pool.members):
             jobs += [UnfinishedJob(newest.member, JobState.STRANDED, fullest.at, newest)] * fullest.unlisted
         return jobs
+
+    def _without_started(self, named: list[UnfinishedJob]) -> list[UnfinishedJob]:
+        """Return the jobs with a name, without the oldest of a member that has started some since the last search."""
+        searched_at = max((left.at for left in self._searches()), default=math.inf)
+        waiting = sorted(named, key=_since)
+        for member in self.pool.members:
+            flow = self._flow(member)
+            if flow.demand is not None and not flow.demand.full and (flow.started_at or 0.0) > searched_at:
+                own = [job for job in waiting if job.member == member.name]
+                for job in own[: max(0, len(own) - flow.demand.waiting)]:
+                    waiting.remove(job)
+        return waiting
 
     def _searching(self) -> frozenset[str]:
         """Return the closed members that may still turn out to have stranded jobs."""
@@ -254,7 +270,7 @@ class _Sources:
                 ages = self._ages(member, own, 0, (), before)
             # The oldest ones are those with a name, which are in the record already.
             for since in ages[named[member.name] :]:
-                yield UnfinishedJob(member.name, self._state(member, since), since)
+                yield UnfinishedJob(member.name, JobState.QUEUED, since)
 
     def _completed_from_list(self, recorded: list[UnfinishedJob]) -> list[UnfinishedJob]:
         """Return the recorded jobs, with the number and the ages that GitHub's list shows for the whole pool.
@@ -321,7 +337,7 @@ class _Sources:
             return min(flow.backlog.missing, flow.queued or 0)
         # For a moment after an outage, ARC still asks for the runners of jobs that were lost or re-run long ago.
         if flow.queued is not None and self._just_recovered(member):
-            return min(flow.backlog.missing, sum(self._flow(one).queued or 0 for one in self.pool.members))
+            return min(flow.backlog.missing, max(flow.queued, flow.shared_count))
         freed = (
             job.freed_at for job in self._found() if job.member == member.name and job.freed_at and not job.may_start
         )
@@ -348,7 +364,8 @@ class _Sources:
         flow = self._flow(member)
         # A job that is overdue while all open members keep up is not waiting for one of them.
         keep_up = all(self._flow(one).service in KEEPS_UP for one in self.pool.members if one.cluster in self.open)
-        overdue = _queued_by(flow, self.assessment.at - self._queue_age(member)) if keep_up and flow.queued_at else 0
+        overdue_before = self.assessment.at - self._thresholds(member).queue_age
+        overdue = _queued_by(flow, overdue_before) if keep_up and flow.queued_at else 0
         # GitHub shows a job that waits for its own pod as running, so no search for queued jobs finds it.
         return flow.held + max(0, overdue - named)
 
@@ -365,7 +382,10 @@ class _Sources:
         has_room = own.demand is not None and not own.demand.full and own.service is not Service.DOWN
         if has_room and own.backlog and own.backlog.progressing and now - (own.started_at or 0.0) < RECENT:
             return max(0, own.shared_count - own.backlog.missing)
-        return 0
+        # The jobs beyond a limit go to whichever member has a free slot first.
+        sharing = (self._flow(other) for other in self.pool.members if other.queue_name == member.queue_name)
+        full = [flow for flow in sharing if flow.service is Service.FULL] if own.service is Service.FULL else []
+        return sum(flow.started_since_list for flow in full)
 
     def _is_behind(self, member: Member) -> bool:
         """Return whether a member may have jobs that it does not start in time."""
@@ -426,19 +446,47 @@ class _Sources:
         measured = backlog.arrived_at[-count:] if backlog else ()
         return [max(oldest, min(pair)) for pair in zip_longest(assumed, measured, fillvalue=now)]
 
-    def _state(self, member: Member, since: float) -> JobState:
-        """Return the state of a job without a name. The search usually finds a stranded one long before this."""
-        stuck = member.cluster not in self.open and self._flow(member).service is Service.STALLED
-        return JobState.STRANDED if stuck and self.assessment.at - since >= self._queue_age(member) else JobState.QUEUED
+    def _with_stranded(self, jobs: list[UnfinishedJob]) -> list[UnfinishedJob]:
+        """Return the jobs with one marked as stranded for each runner that a closed, stalled member still lacks.
 
-    def _held_up(self, member: Member, jobs: Iterable[UnfinishedJob], before: PoolJobs) -> bool:
-        """Return whether a member's jobs fail, are stranded, or wait too long. That lasts until the wait has halved."""
+        The search usually names them first, but not while a peer that is behind may have them instead.
+        """
+        marked, named = list(jobs), Counter(job.member for job in jobs if job.state is JobState.STRANDED)
+        for member in self.pool.members:
+            flow = self._flow(member)
+            if member.cluster in self.open or flow.service is not Service.STALLED or flow.backlog is None:
+                continue
+            own = [index for index, job in enumerate(jobs) if job.member == member.name and job.found is None]
+            limits = self._thresholds(member)
+            overdue = own and self.assessment.at - jobs[own[0]].since >= limits.queue_age
+            if overdue or flow.backlog.stalled_for >= limits.pending_after + LONGEST_INTERVAL:
+                unnamed = self._missing(member) - named[member.name]
+                for index in own[: max(0, unnamed)]:
+                    marked[index] = jobs[index]._replace(state=JobState.STRANDED)
+        return marked
+
+    def _is_bypassed(self, member: Member, jobs: Sequence[UnfinishedJob]) -> bool:
+        """Return whether an open member is down or unreachable, while a peer starts all jobs on time."""
+        flow = self._flow(member)
+        if flow.service is not Service.DOWN:
+            return False
+        # A whole cluster that has failed takes its running jobs with it.
+        if flow.demand is None and self.assessment.member(member.name).seen is Health.FAILED:
+            return False
+        peers = (self._flow(peer) for peer in self.pool.members if peer.cluster in self.open)
+        # Only GitHub's list shows the jobs that are assigned to a scale set without a listener.
+        works = any(peer.service in KEEPS_UP and peer.queued is not None for peer in peers)
+        return works and all(self.assessment.at - job.since <= DELAYED_AFTER for job in jobs)
+
+    def _held_up(self, member: Member, jobs: Sequence[UnfinishedJob], before: PoolJobs) -> bool:
+        """Return whether a member's jobs fail, are stranded, or wait too long."""
         findings = self.assessment.member(member.name).findings if member.cluster in self.open else ()
-        if any(finding.impact and not is_chore(finding.code) for finding in findings):
+        has_impact = any(finding.impact and not is_chore(finding.code) for finding in findings)
+        if has_impact and not self._is_bypassed(member, jobs):
             return True
-        patience = self._queue_age(member)
+        patience = self._thresholds(member).queue_age
         if member.name in before.held_up:
-            patience = 0.0 if self._flow(member).service in _STOPPED else patience / 2
+            patience = min(patience / 2, _RECOVERED_BELOW.get(self._flow(member).service, math.inf))
         own = (job for job in jobs if job.member == member.name)
         return any(job.state is JobState.STRANDED or self.assessment.at - job.since >= patience for job in own)
 

@@ -14,7 +14,7 @@ from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import UNKNOWN_FLOW, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.member_name import MemberName, cluster_of, member_name, pool_of
-from monitor.model.records import IncidentState, JobIncident
+from monitor.model.records import DELAYED_AFTER, IncidentState, JobIncident
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
@@ -400,7 +400,10 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
     opened = {member_name(pool, cluster) for pool, state in status.pools.items() for cluster in state.open}
     flows, records = status.assessment.flows, status.records.jobs.values()
     queued = [job for record in records for job in record.waiting if job.member in opened and job.member in flows]
-    stalled = [job for job in queued if flows[job.member].service is Service.STALLED]
+    delayed = {job.member for job in queued if status.at - job.since > DELAYED_AFTER}
+    # The jobs in the list of a member that is down may be about to start on a peer, unless one is delayed.
+    down = {name for name in delayed if flows[name].service is Service.DOWN and flows[name].demand is not None}
+    stalled = [job for job in queued if flows[job.member].service is Service.STALLED or job.member in down]
     late = {job.member for job in queued if status.at - job.since >= status.fleet.thresholds.pending_after}
     jobs = stalled or [job for job in queued if job.member in late and flows[job.member].service is Service.SLOW]
     if not jobs:

@@ -8,6 +8,7 @@ from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages
 from monitor.sim.build import REPOSITORIES
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun
+from monitor.status.headline import headline
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
@@ -138,3 +139,37 @@ async def test_brief_outage_of_the_api_is_not_the_cause_of_a_full_pools_queue(tm
     await rig.begin(fault("api_unreachable", lasts=50.0, cluster=HOME))
     [incident] = (await rig.run(2 * MINUTE)).records.incidents
     assert incident.cause.code == "AllBusy"
+
+
+async def test_restart_during_a_burst_keeps_the_wait_of_the_jobs_beyond_the_limit(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, STAGGERED_JOBS), REPOSITORIES[0]))
+    await rig.run(9 * MINUTE)
+    await rig.begin(Event(0.0, "restart", restarts=True))
+    status = await rig.run(MINUTE)
+    assert len(status.records.of("linux").older_than(10 * MINUTE, status.at)) > 30
+
+
+@pytest.mark.parametrize(
+    ("faults", "cause"),
+    [
+        pytest.param(["runners_pending", "run", "api_unreachable"], "ClusterUnreachable", id="stuck before"),
+        pytest.param(["controller_down", "api_unreachable", "run"], "ClusterUnreachable", id="broken before"),
+        pytest.param(["runners_pending", "api_unreachable", "run"], "ClusterUnreachable", id="runners register"),
+        pytest.param(["region_dark", "run"], "RegionDark", id="nothing else explains the queue"),
+    ],
+)
+async def test_queue_shows_that_an_unreachable_cluster_is_down_only_without_another_reason(tmp_path, faults, cause):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    for name in faults:
+        await rig.begin(run_of(4) if name == "run" else fault(name, cluster=HOME))
+        await rig.run(1.5 * MINUTE)
+    [incident] = (await rig.run(3 * MINUTE)).records.incidents
+    assert (incident.cause.code, incident.is_paging) == (cause, True)
+
+
+async def test_delayed_jobs_without_a_listener_are_in_the_headline_before_a_rule_names_the_cause(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(fault("listener_pending", cluster=HOME))
+    await rig.begin(run_of(4))
+    assert headline(await rig.run(1.5 * MINUTE)).title == f"Jobs aren't starting: linux in {HOME}"
