@@ -34,8 +34,9 @@ from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, S
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
 from monitor.records.causes import SYMPTOMS, Harm, harm_of, newer_cause
-from monitor.records.jobs import BEHIND, open_clusters
+from monitor.records.jobs import open_clusters
 from monitor.records.mitigation import with_confirmed_cause, with_present_cause
+from monitor.records.pool_readings import BEHIND
 from monitor.records.sampling import CycleSamples
 from monitor.records.urgency import needs_operator, next_step
 

@@ -17,9 +17,10 @@ from monitor.model.github import GitHubObservation, QueuedJobs, pool_queues, sca
 from monitor.model.losses import LossCounts, RunnerLoss, count_losses
 from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
 from monitor.model.status import Status
-from monitor.records.jobs import BEHIND, shows_queue
+from monitor.records.jobs import shows_queue
 from monitor.records.late_job_pods import LateJobPods
 from monitor.records.objective import objective_seconds
+from monitor.records.pool_readings import BEHIND
 from monitor.records.usage import Runners
 
 LISTS_COUNT_FOR = 6 * 3600.0
