@@ -52,14 +52,17 @@ async def test_jobs_that_github_still_lists_after_their_cold_start_are_not_queue
     assert (status.records.of("linux").queued, "Unexplained" in rig.codes()) == (0, False)
 
 
-@pytest.mark.parametrize(("repository", "overlap"), [(UNLISTED, 40.0), (REPOSITORIES[0], 0.0)])
-async def test_run_that_replaces_a_cancelled_one_does_not_inherit_its_wait(tmp_path, repository, overlap):
+@pytest.mark.parametrize(
+    ("repository", "successor", "overlap"),
+    [(UNLISTED, UNLISTED, 40.0), (REPOSITORIES[0], UNLISTED, 0.0), (UNLISTED, REPOSITORIES[0], 0.0)],
+)
+async def test_run_that_replaces_a_cancelled_one_does_not_inherit_its_wait(tmp_path, repository, successor, overlap):
     rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
     await rig.begin(
         Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=4 * MINUTE + overlap), repository)
     )
     await rig.run(4 * MINUTE)
-    await rig.begin(run_of(6, UNLISTED))
+    await rig.begin(run_of(6, successor))
     status = await rig.run(3 * MINUTE)
     assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
 
