@@ -324,7 +324,10 @@ groups:
           runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorRegionFailed
-        expr: 'subject:arc_monitor_finding:max{code=~"ControlPlaneOverloaded|ControllerDown|RegionDark"} > 0'
+        # An unreachable cluster has another reaction than hold once GitHub confirms that its jobs don't start.
+        expr: >-
+          subject:arc_monitor_finding:max{code=~"ControlPlaneOverloaded|ControllerDown|RegionDark"} > 0
+          or subject:arc_monitor_finding:max{reaction!="hold", code="ClusterUnreachable"} > 0
         for: 1m
         annotations:
           summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'

@@ -96,6 +96,29 @@ tests:
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorRegionFailed
+- name: 'ArcMonitorRegionFailed: ClusterUnreachable fires only with stuck jobs'
+  interval: 1m
+  input_series:
+  - series: arc_monitor_finding{code="ClusterUnreachable",kind="cluster",subject="east-1",severity="page",reaction="switch-cluster",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
+    values: 1x10
+  - series: arc_monitor_finding{code="ClusterUnreachable",kind="cluster",subject="other",severity="page",reaction="hold",cluster="other",rank="chosen",job="arc-monitor",instance="a:9630"}
+    values: 1x10
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: ArcMonitorRegionFailed
+    exp_alerts:
+    - exp_labels:
+        code: ClusterUnreachable
+        kind: cluster
+        subject: east-1
+        severity: page
+        reaction: switch-cluster
+        cluster: east-1
+      exp_annotations:
+        summary: Cluster east-1 is down (ClusterUnreachable)
+        description: Jobs aren't starting in east-1 (ClusterUnreachable). Run `arc-monitor explain east-1` for details.
+        runbook_url: http://localhost:9630/docs/runbooks/cluster-unreachable.md
+        dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
 - name: 'ArcMonitorClusterUnreachable: ClusterUnreachable fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:

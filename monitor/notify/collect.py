@@ -439,7 +439,8 @@ def _reportable(verdict: Verdict, finding: Finding) -> bool:
 
 def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now: float) -> Alert:
     named = dict(zip(FINDING.labels, finding_labels(finding, severity_of(finding, status)), strict=False))
-    own = {"alertname": alert_of_finding(finding.code)} | {name: value for name, value in named.items() if value}
+    own = {"alertname": alert_of_finding(finding.code, finding.reaction)}
+    own |= {name: value for name, value in named.items() if value}
     target = moved_to(finding, status.running)
     moving = [f"Moving jobs to {listed(target)}."] if target else []
     text = _Text(finding.sentence, finding.hints, finding.evidence, details=moving)

@@ -10,7 +10,17 @@ from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.text import listed
-from monitor.model.verdict import BlockCode, Decision, DecisionKind, Finding, Health, Severity, SubjectKind, Verdict
+from monitor.model.verdict import (
+    BlockCode,
+    Decision,
+    DecisionKind,
+    Finding,
+    Health,
+    Reaction,
+    Severity,
+    SubjectKind,
+    Verdict,
+)
 from monitor.records.unaffected import affects_no_pool
 
 CODES = frozenset(rule.code for rule in RULES)
@@ -153,8 +163,11 @@ With the default ``confirm_after`` these are the times of the Prometheus rules."
 _BY_CODE = {code: alert for alert, codes in OF_FINDINGS.items() for code in codes}
 
 
-def alert_of_finding(code: str) -> str:
+def alert_of_finding(code: str, reaction: Reaction = Reaction.HOLD) -> str:
     """Return the name of the alert for findings of this code."""
+    # It has another reaction once GitHub confirms that jobs don't start there. The cluster has failed then, up or down.
+    if code == "ClusterUnreachable" and reaction is not Reaction.HOLD:
+        return _BY_CODE["RegionDark"]
     return _BY_CODE.get(code, OTHER)
 
 

@@ -15,6 +15,7 @@ from support.alerting.rules import FILE, ROOT, RULES_OF_FILE, promtool
 from monitor.assess import RULES
 from monitor.metrics import METRICS, Kind
 from monitor.model.fleet import Policy
+from monitor.model.verdict import Reaction
 from monitor.notify.collect import SLUGS
 from monitor.records.alert_names import (
     DASHBOARDS,
@@ -167,8 +168,9 @@ def test_documented_sed_command_sets_the_address_of_the_runbooks(tmp_path: Path)
 
 def test_rules_and_notifier_agree_which_code_belongs_to_which_alert() -> None:
     for name, codes in OF_FINDINGS.items():
-        (pattern,) = re.findall(r'code=~?"([^"]+)"', ALERTS[name]["expr"])
+        pattern, *unless_held = re.findall(r'code=~?"([^"]+)"', ALERTS[name]["expr"])
         assert set(pattern.split("|")) == set(codes)
+        assert all(alert_of_finding(code, Reaction.PROPOSE) == name for code in unless_held)
     (others,) = re.findall(r'code!~"([^"]+)"', ALERTS[OTHER]["expr"])
     assert set(others.split("|")) == {code for codes in OF_FINDINGS.values() for code in codes}
     (passing,) = re.findall(r'code!~"([^"]+)"', ALERTS[SWITCH_BLOCKED]["expr"])
