@@ -80,9 +80,20 @@ def surplus_runners(view: View, member: MemberView) -> int:
     # The jobs of a closed member may have been cancelled while it had no listener.
     if restarted and member.listener is not None and not member.expected:
         return member.wanted
-    unended = (loss for loss in losses_of(view, member) if restarted or loss.state is LossState.SEEN)
-    just_lost = sum(view.now - loss.at <= _OFFLINE_WITHIN for loss in unended)
-    return max(offline_with_job(member), just_lost) + member.memory.just_ended
+    return _awaiting_their_end(view, member, restarted=restarted) + member.memory.just_ended
+
+
+def _awaiting_their_end(view: View, member: MemberView, *, restarted: bool) -> int:
+    """Return how many jobs have lost their runner, and may not have ended as far as the listener knows."""
+    losses, offline = losses_of(view, member), offline_with_job(member)
+    recent = [loss for loss in losses if view.now - loss.at <= _OFFLINE_WITHIN]
+    older = [loss for loss in losses if _OFFLINE_WITHIN < view.now - loss.at <= _OFFLINE_WITHIN + FAILED_WITHIN]
+    just_lost = sum(restarted or loss.state is LossState.SEEN for loss in recent)
+    lost_earlier = sum(loss.state is LossState.SEEN for loss in older)
+    # By now GitHub lists the runner of each older one as offline, unless its job has ended.
+    if member.counts is not None:
+        lost_earlier = min(lost_earlier, offline)
+    return max(offline, just_lost + lost_earlier)
 
 
 def still_losing(view: View, member: MemberView) -> bool:

@@ -5,6 +5,7 @@ from support.e2e.rig import HOME
 from support.weeks.days import HOUR, MINUTE, Event, Setup
 from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled
 
+from monitor.notify.collect import alerts_of
 from monitor.sim.build import REPOSITORIES
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun
@@ -169,6 +170,8 @@ async def test_queue_shows_that_an_unreachable_cluster_is_down_only_without_anot
         await rig.run(1.5 * MINUTE)
     [incident] = (await rig.run(3 * MINUTE)).records.incidents
     assert (incident.cause.code, incident.is_paging) == (cause, True)
+    alerts = {alert.labels.get("code"): alert.labels["alertname"] for alert in alerts_of(rig.status, {}, rig.status.at)}
+    assert alerts[cause] == "ArcMonitorRegionFailed"
 
 
 async def test_delayed_jobs_without_a_listener_are_in_the_headline_before_a_rule_names_the_cause(tmp_path):
@@ -176,3 +179,14 @@ async def test_delayed_jobs_without_a_listener_are_in_the_headline_before_a_rule
     await rig.begin(fault("listener_pending", cluster=HOME))
     await rig.begin(run_of(4))
     assert headline(await rig.run(1.5 * MINUTE)).title == f"Jobs aren't starting: linux in {HOME}"
+
+
+async def test_killed_jobs_are_not_queued_while_github_cant_be_read(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(5, lasts=HOUR))
+    await rig.run(2 * MINUTE)
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=12 * MINUTE))
+    await rig.begin(fault("runner_pods_deleted", cluster=HOME, runners=3, silent=True))
+    await rig.run(MINUTE)
+    await rig.begin(fault("github_unreachable"))
+    assert (await rig.run(5 * MINUTE)).records.of("linux").waiting == ()
