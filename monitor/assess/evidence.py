@@ -143,7 +143,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         queued_at=queue.created or (queue.oldest_at,) if queue and queue.oldest_at is not None else (),
         shared_queue=member.shared_queue.created if member.shared_queue else (),
         shared_count=member.shared_queue.count if member.shared_queue else 0,
-        started_since_list=len(memory.starts_since_list[1:]),
+        started_since_list=len(memory.starts_since_list[1:]),  # the first is from before the list was read
         surplus=surplus_runners(view, member) if flow.backlog else 0,
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
