@@ -13,7 +13,7 @@ import structlog
 
 from monitor.act.rescue import Rescue
 from monitor.act.stored_losses import read_lost_jobs, write_lost_jobs
-from monitor.decide.loss_states import after_reading, counted, left, rerun, with_seen
+from monitor.decide.loss_states import after_failed_reading, after_reading, counted, left, rerun, with_seen
 from monitor.decide.lost_jobs import LostRun, losing_pool, may_start, obstacle, open_runs, rerun_of, to_rerun
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
@@ -143,7 +143,7 @@ class LostJobFollowUp:
                 known = await self._read(known, lost, assessment, situation)
             except MonitorError as error:
                 log.info("failed to follow up a lost job", run=lost.key[1], reason=str(error))
-                known = known.changed(counted(lost.losses, now))
+                known = known.changed(after_failed_reading(lost.losses, now))
         return known
 
     async def _with_pauses(self, known: LostJobs, assessment: Assessment, situation: Situation) -> LostJobs:

@@ -53,8 +53,8 @@ def _checked(loss: RunnerLoss, run: RunJobs, now: float, *, listed: bool) -> Run
     if job.status == "completed":
         return replace(loss, state=LossState.AWAITS_RERUN if listed else LossState.LEFT, counted_at=counted_at)
     state = LossState.AWAITS_RERUN if listed else LossState.SEEN
-    # With any other cause the runner has exited. On a node that is silent, the job may still succeed.
-    if loss.cause is LossCause.NODE_GONE:
+    # On a silent node the job may still succeed. After a clean exit it may have succeeded, and GitHub's list lags.
+    if loss.cause is LossCause.NODE_GONE or loss.clean_exit:
         return replace(loss, state=state)
     return replace(loss, state=state, counted_at=counted_at)
 
@@ -62,6 +62,11 @@ def _checked(loss: RunnerLoss, run: RunJobs, now: float, *, listed: bool) -> Run
 def counted(losses: Iterable[RunnerLoss], now: float) -> list[RunnerLoss]:
     """Return losses that count on the cluster's word alone, because GitHub can't be asked now."""
     return [replace(loss, counted_at=loss.counted_at or now) for loss in losses]
+
+
+def after_failed_reading(losses: Iterable[RunnerLoss], now: float) -> list[RunnerLoss]:
+    """Return the losses that count although their run could not be read. The others wait for the next reading."""
+    return counted((loss for loss in losses if not loss.clean_exit), now)
 
 
 def left(losses: Iterable[RunnerLoss], why: str, now: float) -> list[RunnerLoss]:

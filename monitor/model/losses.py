@@ -60,6 +60,7 @@ class RunnerLoss:
         counted_at: when it was added to the counters, which can't take it back; None while its job may succeed.
         left_because: why a job of a listed workflow is not re-run, as a clause that follows "because".
         job_id: GitHub's number for its job; 0 until GitHub has been asked.
+        clean_exit: whether its runner exited with 0, which it does both after its job and after a signal.
     """
 
     runner: str
@@ -72,6 +73,7 @@ class RunnerLoss:
     counted_at: float | None = None
     left_because: str = ""
     job_id: int = 0
+    clean_exit: bool = False
 
     @property
     def job_may_run(self) -> bool:
@@ -109,6 +111,16 @@ class LostJobs:
     def still_working(self) -> frozenset[str]:
         """Return the runners on lost nodes whose job GitHub has not ended."""
         return frozenset(loss.runner for own in self.losses.values() for loss in own if loss.job_may_run)
+
+
+def confirmed(losses: Iterable[RunnerLoss], followed: LostJobs | None) -> list[RunnerLoss]:
+    """Return the losses that may be stated as facts; ``followed`` is None in a command that polls only once.
+
+    A job can finish within an eviction's grace period, so the daemon first asks GitHub about it.
+    """
+    if followed is None:
+        return [loss for loss in losses if not loss.job_may_run]
+    return [loss for loss in losses if loss.counted_at is not None]
 
 
 @dataclass(frozen=True, slots=True)

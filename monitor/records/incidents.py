@@ -16,7 +16,7 @@ from itertools import zip_longest
 from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW, WAITS
 from monitor.model.github import Run
-from monitor.model.losses import LossCounts, count_losses
+from monitor.model.losses import LossCounts, confirmed, count_losses
 from monitor.model.records import (
     DELAYED_AFTER,
     JOBS_FAIL,
@@ -323,11 +323,7 @@ def _runners_lost(members: Iterable[Member], since: float, status: Status) -> Lo
     """Return the runners that these scale sets have lost since a time."""
     flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
     losses = [loss for flow in flows for loss in flow.losses if loss.at >= since]
-    # A job can finish within an eviction's grace period, and an incident's count never falls. So it waits until the
-    # daemon has asked GitHub about the job.
-    if status.snapshot.observer.lost_jobs is not None:
-        return count_losses(loss for loss in losses if loss.counted_at is not None)
-    return count_losses(losses)
+    return count_losses(confirmed(losses, status.snapshot.observer.lost_jobs))
 
 
 def _lost_in_outage(members: Iterable[Member], since: float, status: Status) -> int:

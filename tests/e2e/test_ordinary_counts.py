@@ -75,7 +75,8 @@ async def test_cold_start_in_two_open_clusters_is_not_a_shared_problem(tmp_path)
     assert incident.cause.code == "RunnersPending"
 
 
-async def test_job_that_finishes_during_its_eviction_is_not_lost_in_an_incident(tmp_path):
+@pytest.mark.parametrize("github_responds", [True, False])
+async def test_job_that_finishes_during_its_eviction_is_not_called_lost(tmp_path, github_responds):
     rig = await settled(tmp_path, Setup.ONE_CLUSTER)
     await rig.begin(run_of(1, lasts=8 * MINUTE))
     await rig.run(MINUTE)
@@ -83,9 +84,14 @@ async def test_job_that_finishes_during_its_eviction_is_not_lost_in_an_incident(
     await rig.begin(run_of(4))
     await rig.run(7 * MINUTE)
     await rig.begin(fault("runner_pods_deleted", cluster=HOME, silent=True))
-    [incident] = (await rig.run(2 * MINUTE)).records.incidents
+    if not github_responds:
+        await rig.begin(fault("github_packet_loss"))
+    status = await rig.run(3 * MINUTE)
+    [incident] = status.records.incidents
     assert not any(job.lost for job in rig.happened().attempts)
     assert not incident.impact.lost
+    finding = rig.found("RunnersLost")(status)
+    assert finding is None if github_responds else "1 linux job may have lost" in finding.summary
 
 
 async def test_job_keeps_its_wait_for_a_slot_while_its_runner_starts(tmp_path):

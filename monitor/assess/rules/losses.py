@@ -6,12 +6,15 @@ from urllib.parse import urlsplit
 from monitor.assess.rule import Rule, for_runners
 from monitor.assess.runner_losses import losses_of
 from monitor.assess.view import MemberView, View
-from monitor.model.losses import DEAD_RUNNER, LossCause, RunnerLoss, by_cause, causes_text, count_losses
+from monitor.model.losses import DEAD_RUNNER, LossCause, RunnerLoss, by_cause, causes_text, confirmed, count_losses
 from monitor.model.text import HOUR, count, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity
 
 REPORTED_FOR = HOUR
 """Seconds for which a lost job is reported."""
+
+_CONFIRMED_WITHIN = 120.0
+"""Seconds after which a loss that GitHub has not confirmed is reported as possible."""
 
 _LINKED = 3
 """Most jobs that a finding links to."""
@@ -86,13 +89,10 @@ def _runners_lost(view: View) -> Iterator[Finding]:
     """Report every job that has recently lost its runner. The cause is certain, so no share is too small."""
     for member in view.members:
         recent = [loss for loss in losses_of(view, member) if view.now - loss.at <= REPORTED_FOR]
-        # A job can finish within an eviction's grace period. The daemon asks GitHub about that before it counts a loss.
-        if view.snapshot.observer.lost_jobs is not None:
-            recent = [loss for loss in recent if loss.counted_at is not None or loss.job_may_run]
-        if not recent:
+        certain = confirmed(recent, view.snapshot.observer.lost_jobs)
+        losses = certain or [loss for loss in recent if loss.job_may_run or view.now - loss.at > _CONFIRMED_WITHIN]
+        if not losses:
             continue
-        certain = [loss for loss in recent if not loss.job_may_run]
-        losses = certain or recent
         jobs = count(len(losses), f"{member.pool.name} job")
         lost = "lost" if certain else "may have lost"
         runners = "its runner" if len(losses) == 1 else "their runners"

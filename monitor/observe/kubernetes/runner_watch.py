@@ -219,5 +219,6 @@ class RunnerWatch:
     def _add_loss(self, pod: RunnerPod, cause: LossCause, ordinal: int, run: Run) -> None:
         key = pod.namespace, pod.scale_set
         ends = self._ends.get(key) or RunnerEnds(*key, ordinal)
-        losses = (*ends.losses[1 - MOST_KEPT :], RunnerLoss(pod.name, pod.since, cause, *run, ordinal))
+        new = RunnerLoss(pod.name, pod.since, cause, *run, ordinal, clean_exit=pod.clean_exit)
+        losses = (*ends.losses[1 - MOST_KEPT :], new)
         self._ends[key] = replace(ends, losses=tuple(sorted(losses, key=lambda loss: loss.ordinal)))
