@@ -119,7 +119,7 @@ def confirmed(losses: Iterable[RunnerLoss], followed: LostJobs | None) -> list[R
     A job can finish within an eviction's grace period, so the daemon first asks GitHub about it.
     """
     if followed is None:
-        return [loss for loss in losses if not loss.job_may_run]
+        return [loss for loss in losses if not (loss.job_may_run or loss.clean_exit)]
     return [loss for loss in losses if loss.counted_at is not None]
 
 

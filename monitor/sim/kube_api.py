@@ -64,7 +64,7 @@ class Streams:
                 yield _event("ADDED", whole(obj))
         while self._world.now < until:
             if history and history[0].version > since + 1:
-                yield _event("ERROR", expired(f"too old resource version: {since}"))
+                yield _event("ERROR", expired(f"too old resource version: {since} ({history[0].version - 1})"))
                 return
             new = list(islice(reversed(history), max(0, self._cluster.version - since)))
             since += len(new)

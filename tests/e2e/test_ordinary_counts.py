@@ -85,13 +85,13 @@ async def test_job_that_finishes_during_its_eviction_is_not_called_lost(tmp_path
     await rig.run(7 * MINUTE)
     await rig.begin(fault("runner_pods_deleted", cluster=HOME, silent=True))
     if not github_responds:
-        await rig.begin(fault("github_packet_loss"))
+        await rig.begin(fault("github_packet_loss", lost=1.0))
     status = await rig.run(3 * MINUTE)
     [incident] = status.records.incidents
     assert not any(job.lost for job in rig.happened().attempts)
     assert not incident.impact.lost
     finding = rig.found("RunnersLost")(status)
-    assert finding is None if github_responds else "1 linux job may have lost" in finding.summary
+    assert finding is None if github_responds else "1 linux job may have lost" in finding.sentence
 
 
 async def test_job_keeps_its_wait_for_a_slot_while_its_runner_starts(tmp_path):
@@ -196,3 +196,18 @@ async def test_killed_jobs_are_not_queued_while_github_cant_be_read(tmp_path):
     await rig.run(MINUTE)
     await rig.begin(fault("github_unreachable"))
     assert (await rig.run(5 * MINUTE)).records.of("linux").waiting == ()
+
+
+@pytest.mark.parametrize("silent", [False, True])
+async def test_job_that_is_drained_while_the_daemon_restarts_is_shown_with_its_cause(tmp_path, silent):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(run_of(2, lasts=HOUR))
+    await rig.run(3 * MINUTE)
+    await rig.flush()
+    rig.world.faults.start("runner_pods_deleted", cluster=HOME, runners=1, silent=silent)
+    rig.clock.advance(MINUTE)
+    rig.world.step()
+    rig.crash()
+    status = await rig.run(2 * MINUTE)
+    assert rig.found("RunnersLost")(status).sentence.startswith("1 linux job lost its runner")
+    assert [cause for cause in (await rig.reported()).loss_causes.values() if cause] == ["drained"]

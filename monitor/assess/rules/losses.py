@@ -87,10 +87,12 @@ def loss_hints(member: MemberView, losses: Sequence[RunnerLoss]) -> tuple[str, .
 
 def _runners_lost(view: View) -> Iterator[Finding]:
     """Report every job that has recently lost its runner. The cause is certain, so no share is too small."""
+    followed = view.snapshot.observer.lost_jobs
+    overdue_before = view.now if followed is None else view.now - _CONFIRMED_WITHIN
     for member in view.members:
         recent = [loss for loss in losses_of(view, member) if view.now - loss.at <= REPORTED_FOR]
-        certain = confirmed(recent, view.snapshot.observer.lost_jobs)
-        losses = certain or [loss for loss in recent if loss.job_may_run or view.now - loss.at > _CONFIRMED_WITHIN]
+        certain = confirmed(recent, followed)
+        losses = certain or [loss for loss in recent if loss.job_may_run or loss.at <= overdue_before]
         if not losses:
             continue
         jobs = count(len(losses), f"{member.pool.name} job")

@@ -83,8 +83,11 @@ _MOMENT: Final = 0.5
 _ASIDE: Final = 2.0
 """Seconds that an idle extra connection is kept."""
 
-STREAMS: Final = 44
-"""Further connections for streams, which must not use up those of the polls: 4 for listeners, 40 for runners."""
+STREAMS: Final = 84
+"""Further connections for streams, which must not use up those of the polls: 4 for listeners, 40 for runners.
+
+Another 40 are used for some seconds after the start, by ``RecentDeletions``.
+"""
 
 # asyncio gives each TLS connection a read buffer of 256 KiB, and OpenSSL's own buffer grows with it and never shrinks:
 # more than everything else that a cluster costs. 8 KiB is a compromise: 16 KiB take 20 KiB more for each cluster, and

@@ -56,6 +56,7 @@ class _Runners:
         self.watch = Watch(transport, clock, _RUNNERS, namespace, self)
         self.may_watch = True
         self.lives = RunnerLives(lambda: clock.now() - skew())
+        self.watch.deleted_earlier = self.lives.see_earlier_runner
         self.runs = RunSizes()
         self.started = deque[EphemeralRunner](maxlen=_MOST_STARTED)
         self.missed = deque[tuple[float, float, GapReason]](maxlen=_MOST_GAPS)

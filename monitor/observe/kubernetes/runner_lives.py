@@ -31,6 +31,7 @@ class _Life:
         job_pod_pending_until: until when the pod of its job may have been pending.
         awaits_run: is called if it turns out to have had a job when its pod stopped.
         logged: whether its end was reported. ARC may keep the objects for long after that.
+        from_history: whether its EphemeralRunner was deleted before the first list.
     """
 
     runner: EphemeralRunner | None = None
@@ -45,6 +46,7 @@ class _Life:
     job_pod_pending_until: float = 0.0
     awaits_run: Callable[[Run], None] | None = None
     logged: bool = False
+    from_history: bool = False
 
     @property
     def has_job(self) -> bool:
@@ -108,6 +110,24 @@ class RunnerLives:
                 self._note_end(key, life, self._now() if prompt else None)
             self._ending.setdefault(key, self._now())
 
+    def see_earlier_runner(self, runner: EphemeralRunner) -> None:
+        """Add the last state of an EphemeralRunner that was deleted before the first list."""
+        self.see_runner(runner, deleted=True, at=None)
+        self._lives[runner.namespace, runner.name].from_history = True
+
+    def see_earlier_pod(self, pod: RunnerPod) -> bool:
+        """Add the last state of a pod that was deleted before the first list. Return whether it is its runner's newest.
+
+        ARC replaces the pod of an idle runner, so the job that a runner names can only be put down to its newest pod.
+        """
+        life = self._lives.get((pod.namespace, pod.name))
+        if life is not None and life.pod is not None:
+            if (life.pod.created_at or 0.0) > (pod.created_at or 0.0):
+                return False
+            life.pod = life.stopped = life.container_at = life.awaits_run = None
+        self.see_pod(pod, deleted=True, prompt=False)
+        return True
+
     def keep_runners(self, present: Collection[Key], at: float | None) -> None:
         """Note that all other EphemeralRunners are gone, since ``at`` if that is known."""
         for key, life in self._lives.items():
@@ -151,7 +171,9 @@ class RunnerLives:
             life = self._lives[key]
             if not life.logged and self._is_over(life):
                 life.logged = True
-                if life.has_job or _ran_unnamed_job(life):
+                # The history of pods is the shorter one. A job from before it may have ended days ago.
+                too_old = life.from_history and life.pod is None
+                if not too_old and (life.has_job or _ran_unnamed_job(life)):
                     ended_at = _ended_at(life, pods_watched=self.pods_watched())
                     ended.append(_ended_job(life, key, cluster, ended_at, now, skew))
             if life.gone:

@@ -63,6 +63,7 @@ class _Pods:
         count: Callable[[RunnerPod, Run | None, RunnerLives | None], None],
     ) -> None:
         self.watch = Watch(transport, clock, _PODS, namespace, self)
+        self.namespace = namespace
         self.waiting: dict[Key, RunnerPod] = {}
         self._lives = lives
         self._count = count
@@ -144,6 +145,9 @@ class RunnerWatch:
             _Pods(transport, clock, name, jobs.lives_in(name) if jobs else None, self._count)
             for name in namespaces[:MOST_NAMESPACES] or ("",)
         ]
+        if jobs is not None:
+            for pods in self._namespaces:
+                pods.watch.deleted_earlier = partial(self._count_earlier, jobs.lives_in(pods.namespace))
         self._jobs = jobs
         self._unwatched = len(namespaces) - MOST_NAMESPACES
         self._ends: dict[Key, RunnerEnds] = {}
@@ -203,6 +207,17 @@ class RunnerWatch:
         if self._unwatched > 0:
             reasons.append(f"only the first {MOST_NAMESPACES} runner_namespaces are watched")
         return tuple(Gap(PART, f"{NOT_WATCHED}: {reason}", UnknownCause.STALE) for reason in reasons[:1])
+
+    def _count_earlier(self, lives: RunnerLives, pod: RunnerPod) -> None:
+        """Count the end of a pod that was deleted before the first list."""
+        if not lives.see_earlier_pod(pod):
+            return
+        # If an older pod of this runner was evicted, that was before the runner got its job.
+        key = pod.namespace, pod.scale_set
+        if (ends := self._ends.get(key)) is not None:
+            self._ends[key] = replace(ends, losses=tuple(loss for loss in ends.losses if loss.runner != pod.name))
+        if pod.started:
+            self._count(pod, lives.run_of((pod.namespace, pod.name)), lives)
 
     def _count(self, pod: RunnerPod, run: Run | None, lives: RunnerLives | None) -> None:
         key = pod.namespace, pod.scale_set

@@ -3,7 +3,7 @@
 import asyncio
 import math
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Generic, Protocol, TypeVar
 
 from monitor.model.ports import Clock
@@ -11,6 +11,7 @@ from monitor.model.signal import Answer, UnknownCause
 from monitor.observe.kubernetes import decode
 from monitor.observe.kubernetes.failures import Failure, of_error, of_status, unknown
 from monitor.observe.kubernetes.list_reader import Query, Reader
+from monitor.observe.kubernetes.recent_deletions import RecentDeletions, Versioned
 from monitor.observe.kubernetes.transport import KubeTransport
 
 MOST_NAMESPACES = 20
@@ -27,13 +28,7 @@ _READ_WITHIN = 60.0
 _LONG_BREAK, _CATCHES_UP_WITHIN = 30.0, 5.0
 """After a break of that many seconds, the changes that arrive in the first seconds may have happened long before."""
 
-
-class _Versioned(Protocol):
-    @property
-    def version(self) -> str: ...
-
-
-T = TypeVar("T", bound=_Versioned)
+T = TypeVar("T", bound=Versioned)
 T_contra = TypeVar("T_contra", contravariant=True)
 
 
@@ -67,6 +62,7 @@ class Watch(Generic[T]):
         live: whether a stream is open. Otherwise, changes are known up to the time ``known_until``.
         failure: why the last list or watch was refused, and ``failed_at`` when.
         tried: set once the first attempt to watch has succeeded or failed.
+        deleted_earlier: if set, it gets the last state of the objects that were deleted shortly before the first list.
     """
 
     def __init__(
@@ -79,12 +75,15 @@ class Watch(Generic[T]):
         self._receiver = receiver
         self._task: asyncio.Task[None] | None = None
         self._needed_at = -math.inf
+        self._first_version = ""
         self.version = ""
         self.live = False
         self.known_until = clock.now()
         self.failure: Failure | None = None
         self.failed_at = -math.inf
         self.tried = asyncio.Event()
+        self.deleted_earlier: Callable[[T], None] | None = None
+        self._looking_back: asyncio.Task[None] | None = None
 
     def keep_running(self, *, list_only: bool = False) -> None:
         """Start the task unless it runs. With ``list_only``, it lists the objects once and does not watch them."""
@@ -102,10 +101,11 @@ class Watch(Generic[T]):
         return Reader(self._transport, self._clock, asyncio.get_running_loop().time() + _READ_WITHIN)
 
     async def close(self) -> None:
-        """Stop the task."""
-        if self._task is not None and not self._task.done():
-            self._task.cancel()
-            await asyncio.wait([self._task])
+        """Stop the tasks."""
+        for task in (self._task, self._looking_back):
+            if task is not None and not task.done():
+                task.cancel()
+                await asyncio.wait([task])
 
     async def _follow(self, *, list_only: bool) -> None:
         try:
@@ -136,7 +136,15 @@ class Watch(Generic[T]):
             return listed
         await self._receiver.listed(listed.items)
         self.version, self.known_until = listed.version, self._clock.now()
+        self._first_version = self._first_version or listed.version
         return None
+
+    def _look_back(self) -> None:
+        if self.deleted_earlier is not None and self._looking_back is None:
+            deletions = RecentDeletions(
+                self._transport, self._clock, self._query, self._namespace, self.deleted_earlier
+            )
+            self._looking_back = asyncio.create_task(deletions.read(self._first_version))
 
     async def _watch(self) -> Failure | None:
         """Process changes until the API server ends the watch."""
@@ -158,6 +166,7 @@ class Watch(Generic[T]):
                     return of_status(stream.answer, resource.right(self._namespace, "watch"))
                 self.failure, self.live = None, True
                 self.tried.set()
+                self._look_back()
                 async for line in stream.lines:
                     now = self._clock.now()
                     change = decode.change(line, now, self._query.decoder)

@@ -139,13 +139,17 @@ def test_job_whose_own_pod_is_unschedulable_is_waiting(here: Installed, long_job
     here.node.plane.request("DELETE", f"{pods}/{pod['metadata']['name']}")
 
 
-@pytest.mark.slow
-def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job: dict[str, Any]) -> None:
-    pod = explain(here, long_job)["runner"]
-    # What kubectl drain sends for each pod; the node itself also runs the daemon.
+def evict(here: Installed, pod: str) -> None:
+    """Send what kubectl drain sends for each pod. The node can't be drained, as it also runs the daemon."""
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": RUNNERS}}
     here.node.plane.request("POST", f"/api/v1/namespaces/{RUNNERS}/pods/{pod}/eviction", eviction)
     until(lambda: pod not in {one["metadata"]["name"] for one in here.pods(RUNNERS)}, "its pod is gone", WAITS)
+
+
+@pytest.mark.slow
+def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job: dict[str, Any]) -> None:
+    pod = explain(here, long_job)["runner"]
+    evict(here, pod)
     answer = explain(here, long_job)
     assert (answer["state"], answer["cluster"], answer["exit"]) == ("lost", "here", 6), answer
     assert answer["step"][-1].startswith(f"gh run rerun --job {long_job['jobs'][0]} ")
@@ -161,8 +165,7 @@ def test_job_log_has_a_finished_an_evicted_and_a_very_short_job(here: Installed)
     )
     until(lambda: explain(here, evicted)["state"] == "running", "the job runs", WAITS)
     pod = explain(here, evicted)["runner"]
-    eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": RUNNERS}}
-    here.node.plane.request("POST", f"/api/v1/namespaces/{RUNNERS}/pods/{pod}/eviction", eviction)
+    evict(here, pod)
 
     def logged() -> list[dict[str, Any]] | None:
         rows = {row["job"]: row for row in json.loads(here.get("/api/v1/jobs?pool=linux"))["jobs"]}
@@ -181,6 +184,27 @@ def test_job_log_has_a_finished_an_evicted_and_a_very_short_job(here: Installed)
         assert row["runner_at"] <= row["node_at"] <= row["container_at"] <= row["started_at"] <= row["ended_at"]
     assert rows[1]["runner"] == pod
     assert pod in here.arc_monitor("history", "--jobs", "--outcome", "lost", "-o", "json").stdout
+
+
+@pytest.mark.slow
+def test_job_that_is_evicted_while_the_daemon_is_down_is_logged_as_lost(here: Installed) -> None:
+    def scale_daemon(replicas: int) -> None:
+        path = f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments/{RELEASE}/scale"
+        here.node.plane.request("PUT", path, here.node.plane.request("GET", path) | {"spec": {"replicas": replicas}})
+
+    job = here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "linux", "seconds": 1800})
+    until(lambda: explain(here, job)["state"] == "running", "the job runs", WAITS)
+    pod = explain(here, job)["runner"]
+    scale_daemon(0)
+    until(lambda: not here.pods(NAMESPACE), "the daemon has stopped", WAITS)
+    evict(here, pod)
+    scale_daemon(1)
+
+    def causes() -> list[str]:
+        listed = here.arc_monitor("history", "--jobs", "--outcome", "lost", "-o", "json").stdout
+        return [row["cause"] for row in json.loads(listed)["jobs"] if row["runner"] == pod] if pod in listed else []
+
+    assert until(causes, "the next process has logged the job", WAITS) == ["drained"]
 
 
 @pytest.mark.slow

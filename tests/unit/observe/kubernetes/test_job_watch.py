@@ -3,6 +3,7 @@
 import asyncio
 import gzip
 import json
+from contextlib import asynccontextmanager
 from datetime import datetime
 
 import pytest
@@ -17,6 +18,7 @@ from monitor.model.kubernetes import RUNNER_SELECTOR
 from monitor.model.settings import ClusterAccess
 from monitor.observe.kubernetes.ephemeral_runners import workflow_name
 from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.observe.kubernetes.transport import KubeStream
 
 FOLDER = RECORDED / "runner-watch"
 RUNNERS = f"{ARC}/ephemeralrunners"
@@ -132,6 +134,73 @@ async def test_old_role_polls_and_states_that_as_a_gap(story, named):
     assert all(bool(row.repository) is named for row in rows.values())
     assert {gap.reason for gap in gaps} == {GapReason.POLLED}
     assert seen.gaps == ()
+
+
+async def start_after(events, *, too_old="too old resource version: 1 (7)"):
+    """Return the rows and the lost runners of a process that starts when these events are in the server's history."""
+    cluster = healthy()
+    listeners = cluster.replies[PODS]
+
+    def nothing(kind):
+        return json.dumps({"kind": kind, "metadata": {"resourceVersion": "999999999"}, "items": []}).encode()
+
+    @asynccontextmanager
+    async def stream(path, params, **_):
+        kind = "Pod" if path == PODS else "EphemeralRunner"
+        by_version = {
+            "1": [{"type": "ERROR", "object": {"kind": "Status", "code": 410, "message": too_old}}],
+            "7": [event for _, event in events if event["object"]["kind"] == kind],
+        }
+        sent = by_version.get(params["resourceVersion"], ())
+        yield KubeStream(200, Feed(*(json.dumps(event).encode() for event in sent)).read())
+
+    cluster.replies[PODS] = lambda asked: nothing("PodList") if asked["labelSelector"] == RUNNER_SELECTOR else listeners
+    cluster.replies[RUNNERS], cluster.stream = nothing("EphemeralRunnerList"), stream
+    clock = FakeClock(events[-1][0])
+    probe = KubernetesProbe(ClusterAccess("east"), cluster, clock, Timing(), watch_runners=True, watch_jobs=True)
+    for _ in range(3):
+        clock.at += 15
+        seen = await probe.poll()
+        await settle()
+    rows = {job.row.runner: job.row.cause for job in probe.jobs.take_ended()}
+    await probe.close()
+    assert seen.gaps == ()
+    return rows, [loss.runner for ends in seen.runner_ends for loss in ends.losses]
+
+
+@pytest.mark.anyio
+@pytest.mark.real("arc-recorded")
+@pytest.mark.parametrize("story", STORIES)
+async def test_jobs_that_ended_just_before_the_start_are_read_from_the_history(story):
+    jobs, evicted = jobs_of(story), "evicted" in story
+    rows, lost = await start_after(events_of(story))
+    assert rows == dict.fromkeys(jobs, "drained" if evicted else "")
+    assert lost == (list(jobs) if evicted else [])
+
+
+@pytest.mark.anyio
+@pytest.mark.real("arc-recorded")
+async def test_server_that_does_not_say_where_its_history_begins_is_no_error():
+    assert await start_after(events_of("5-evicted"), too_old="required revision has been compacted") == ({}, [])
+
+
+@pytest.mark.anyio
+@pytest.mark.real("arc-recorded")
+@pytest.mark.parametrize("newest_first", [False, True])
+async def test_eviction_of_a_runners_earlier_pod_has_not_lost_its_job(newest_first):
+    events = events_of("5-evicted")
+    [runner] = jobs_of("5-evicted")
+
+    def last_pod(story):
+        pods = (
+            event for _, event in events_of(story) if (event["type"], event["object"]["kind"]) == ("DELETED", "Pod")
+        )
+        return next(pod for pod in pods if pod["object"]["metadata"]["name"] in jobs_of(story))
+
+    replacement, newer = last_pod("1-ordinary"), {"uid": "new", "creationTimestamp": "2100-01-01T00:00:00Z"}
+    replacement["object"]["metadata"] = last_pod("5-evicted")["object"]["metadata"] | newer
+    events.insert(0 if newest_first else len(events), (events[-1][0], replacement))
+    assert await start_after(events) == ({runner: ""}, [])
 
 
 @pytest.mark.parametrize(
