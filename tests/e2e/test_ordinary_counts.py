@@ -211,3 +211,16 @@ async def test_job_that_is_drained_while_the_daemon_restarts_is_shown_with_its_c
     status = await rig.run(2 * MINUTE)
     assert rig.found("RunnersLost")(status).sentence.startswith("1 linux job lost its runner")
     assert [cause for cause in (await rig.reported()).loss_causes.values() if cause] == ["drained"]
+
+
+async def test_jobs_that_started_while_github_was_slow_are_not_queued_again_by_its_lagging_list(tmp_path):
+    rig = await settled(tmp_path, Setup.OBSERVED_STANDBY)
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=10 * MINUTE))
+    await rig.begin(fault("job_lists_lag", seconds=2 * MINUTE))
+    await rig.begin(run_of(13, lasts=HOUR))
+    await rig.run(9.5 * MINUTE)
+    await rig.begin(fault("github_slow", lasts=90.0, seconds=30.0))
+    await rig.run(2 * MINUTE, until=lambda status: not status.records.of("linux").waiting)
+    queued = []
+    await rig.run(3 * MINUTE, watch=lambda status: queued.extend(status.records.of("linux").waiting))
+    assert queued == []
