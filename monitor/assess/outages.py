@@ -8,14 +8,12 @@ from monitor.assess.conflict import unexplained_conflict_since
 from monitor.assess.evidence import overdue, stalled
 from monitor.assess.runner_facts import assigned_without_runners, last_worked, serves
 from monitor.assess.view import ClusterView, MemberView, View
+from monitor.model.flow import OFFLINE_WITHIN
 from monitor.model.kubernetes import ExitCause
 from monitor.model.service import Service
 from monitor.model.signal import Answer, Path
 from monitor.model.text import count, span
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Trait
-
-OFFLINE_WITHIN = 90.0
-"""Seconds for which GitHub may go on listing a dead runner as online."""
 
 
 def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:

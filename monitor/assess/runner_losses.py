@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from monitor.assess.shares import CLEARLY, at_least
 from monitor.assess.view import MemberView, View
-from monitor.model.flow import FAILED_WITHIN, WINDOW
+from monitor.model.flow import FAILED_WITHIN, OFFLINE_WITHIN, WINDOW
 from monitor.model.kubernetes import owners_of
 from monitor.model.losses import LossCause, LossState, RunnerLoss
 
@@ -26,7 +26,7 @@ MOST = 0.5
 LASTING = 600.0
 """Seconds for which most jobs must have been lost, if there are too few of them to be sure of their share."""
 
-_OFFLINE_WITHIN = 150.0
+_SEEN_OFFLINE = OFFLINE_WITHIN + 60.0
 """Seconds after an eviction by which GitHub lists the runner as offline, with the pod's grace period and a poll."""
 
 _ENDS_SERIES = 6
@@ -86,8 +86,8 @@ def surplus_runners(view: View, member: MemberView) -> int:
 def _awaiting_their_end(view: View, member: MemberView, *, restarted: bool) -> int:
     """Return how many jobs have lost their runner, and may not have ended as far as the listener knows."""
     losses, offline = losses_of(view, member), offline_with_job(member)
-    recent = [loss for loss in losses if view.now - loss.at <= _OFFLINE_WITHIN]
-    older = [loss for loss in losses if _OFFLINE_WITHIN < view.now - loss.at <= _OFFLINE_WITHIN + FAILED_WITHIN]
+    recent = [loss for loss in losses if view.now - loss.at <= _SEEN_OFFLINE]
+    older = [loss for loss in losses if _SEEN_OFFLINE < view.now - loss.at <= _SEEN_OFFLINE + FAILED_WITHIN]
     just_lost = sum(restarted or loss.state is LossState.SEEN for loss in recent)
     lost_earlier = sum(loss.state is LossState.SEEN for loss in older)
     # By now GitHub lists the runner of each older one as offline, unless its job has ended.

@@ -409,6 +409,9 @@ class Flow:
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)
 
 
+OFFLINE_WITHIN: Final = 90.0
+"""Seconds for which GitHub may go on listing a dead runner as online."""
+
 RECENT: Final = 120.0
 """Usual period of a ``Range`` in seconds: longer than runners take to start and register."""
 
