@@ -49,6 +49,12 @@ SCOPES_BY_CODE = {
     "ConflictEverywhere": "The problem is most likely on GitHub's side. Clusters rarely all lose sessions at once.",
     "CredentialsRejectedEverywhere": "The problem is with the App or token that all clusters share.",
 }
+REACTIONS_BY_CODE = {
+    "ClusterUnreachable": (
+        "It sends an alert, and does not fail over for that alone. If GitHub shows that queued jobs don't start there, "
+        "the alert is `ArcMonitorRegionFailed`, and a failover can follow."
+    ),
+}
 REACTIONS = {
     Reaction.NONE: "It takes no action. The finding is informational.",
     Reaction.ALERT: "It sends an alert. It fails over only if jobs stop starting.",
@@ -457,6 +463,7 @@ def runbook(rule: Rule) -> str:
     )
     sources = [source for source in rule.sources if not source.startswith("facts/")]
     alert = alert_of_finding(rule.code)
+    reaction = REACTIONS_BY_CODE.get(rule.code, REACTIONS[rule.reaction])
     until = f"The finding clears when {_sentence(rule.evidence_against)} {RECOVERY}"
     parts = [
         f"{NOTICE}# {rule.title}",
@@ -464,7 +471,7 @@ def runbook(rule: Rule) -> str:
         MITIGATION.format(subject=_subject(rule.kind).partition("@")[0]) if rule.reaction.switches else "",
         f"## What it means\n\narc-monitor looks for {_sentence(rule.looks_for)}",
         f"## Scope\n\n{SCOPES_BY_CODE.get(rule.code, SCOPES[rule.kind])}",
-        f"## What arc-monitor does\n\n{REACTIONS[rule.reaction]}{REPAIRABLE if rule.repairable else ''}",
+        f"## What arc-monitor does\n\n{reaction}{REPAIRABLE if rule.repairable else ''}",
         f"## What to check\n\n`arc-monitor explain {_subject(rule.kind)}` {EXPLAINS}",
         f"## What to do\n\n{PLACEHOLDERS if names_in(rule.hints) else ''}{commands}",
         f"## When it resolves\n\n{until}",

@@ -56,9 +56,8 @@ def with_confirmed_cause(incident: JobIncident, members: Sequence[Member], statu
         return incident
     finding = _present_finding(incident.cause, [status.assessment.member(member.name) for member in members])
     # A brief problem that began long after the jobs were queued, such as an upgrade of the API server, is no cause.
-    if finding is not None and (finding.since or 0.0) > max(
-        incident.started_at + RESTART_TAKES, status.at - RESTART_TAKES
-    ):
+    began = (finding.since or 0.0) if finding else 0.0
+    if status.at - began < RESTART_TAKES and began - incident.started_at > RESTART_TAKES:
         return incident
     return replace(incident, cause=newer_cause(incident.cause, finding, status))
 
