@@ -49,6 +49,9 @@ from monitor.model.verdict import Evidence, Finding, GateState, Readiness, Subje
 _keep = object.__setattr__
 """Sets a field of a frozen instance while it is created."""
 
+_TAKES_JOBS_WITHIN = 20.0
+"""Seconds in which a new listener gets its session and asks for the runners of the queued jobs."""
+
 
 @dataclass(frozen=True, slots=True)
 class ListenerView:
@@ -101,6 +104,21 @@ class ListenerView:
         """Return whether it runs and has logged nothing for so long that it must hang."""
         silent = self.silent_for
         return silent is not None and silent >= self.thresholds.listener_silent
+
+    @property
+    def replaced(self) -> bool:
+        """Return whether it restarts because it is asked to, as in a Helm upgrade, and not because it fails."""
+        if (exit_info := self.best_exit) is not None:
+            return exit_info.cause is ExitCause.SHUTDOWN
+        # After a crash ARC replaces only the pod. For a new spec it replaces the AutoscalingListener too.
+        return self.running and sum(start.at >= self.listener.created_at for start in self.memory.starts) == 1
+
+    @property
+    def works_between_restarts(self) -> bool:
+        """Return whether it is only being replaced, and its pods live long enough to take jobs."""
+        starts = self.memory.starts
+        previous_life = starts[-1].at - starts[-2].at if len(starts) > 1 else 0.0
+        return self.replaced and not self.conflicted and max(previous_life, self.ran_for or 0.0) >= _TAKES_JOBS_WITHIN
 
     @property
     def starts(self) -> int:
@@ -422,7 +440,9 @@ class MemberView:
         listener = self.listener
         if self.listeners is None:
             return False
-        return listener is None or not listener.running or listener.looping or listener.hangs
+        if listener is None or not listener.running or listener.hangs:
+            return True
+        return listener.looping and not listener.works_between_restarts
 
     @property
     def last_job_at(self) -> float | None:
