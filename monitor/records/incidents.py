@@ -149,11 +149,8 @@ class IncidentTracker:
     ) -> JobIncident:
         """Return the incident after another cycle."""
         now = status.at
-        pools = tuple(
-            name
-            for name in incident.open_pools
-            if name in status.fleet.pools and now - self._clear_since.get(name, now) < RESOLVED_AFTER
-        )
+        configured = (name for name in incident.open_pools if name in status.fleet.pools)
+        pools = tuple(name for name in configured if not self._has_recovered(name, jobs[name], now))
         own = [harms[name] for name in pools if name in harms]
         members = self._members(incident, status)
         # After a pool has left, only what happens in the incident's clusters still belongs to it.
@@ -176,6 +173,10 @@ class IncidentTracker:
             return with_confirmed_cause(advanced, members, status)
         advanced = with_present_cause(advanced, members, lost, status)
         return replace(advanced, cause_gone_at=now) if incident.resolved and advanced.closed else advanced
+
+    def _has_recovered(self, pool: str, jobs: PoolJobs, now: float) -> bool:
+        # Until a slot stays free, jobs of repositories that no source lists may be waiting for one.
+        return now - self._clear_since.get(pool, now) >= RESOLVED_AFTER and jobs.service != Service.FULL
 
     def _members(self, incident: JobIncident, status: Status) -> list[Member]:
         """Return the scale sets in which an incident's jobs were held up, unless a newer incident is about them."""
@@ -263,6 +264,8 @@ def _quiet_step(state: IncidentState, pools: Sequence[str], jobs: Mapping[str, P
     if state is IncidentState.RESOLVED:
         return ""
     if state is IncidentState.RECOVERING:
+        if any(jobs[name].service == Service.FULL for name in pools):
+            return "No action needed. Jobs are starting, but all runners are still busy."
         return "No action needed. Jobs are starting on time again."
     # The open clusters work, so only the search in a closed one keeps the state unknown.
     if all(_can_tell(status, name, jobs[name]) for name in pools):

@@ -224,3 +224,14 @@ async def test_jobs_that_started_while_github_was_slow_are_not_queued_again_by_i
     queued = []
     await rig.run(3 * MINUTE, watch=lambda status: queued.extend(status.records.of("linux").waiting))
     assert queued == []
+
+
+async def test_incident_of_a_full_pool_stays_open_while_unlisted_jobs_may_wait_for_a_slot(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    for run in (run_of(30, lasts=8 * MINUTE), run_of(30, lasts=10 * MINUTE), run_of(5, UNLISTED)):
+        await rig.begin(run)
+        await rig.run(30.0)
+    [incident] = (await rig.run(15 * MINUTE)).records.incidents
+    assert not incident.resolved
+    assert "on time" not in incident.next_step
+    await rig.run(4 * MINUTE, until=lambda status: status.records.incidents[0].resolved)
