@@ -60,7 +60,7 @@ class RunnerLoss:
         counted_at: when it was added to the counters, which can't take it back; None while its job may succeed.
         left_because: why a job of a listed workflow is not re-run, as a clause that follows "because".
         job_id: GitHub's number for its job; 0 until GitHub has been asked.
-        clean_exit: whether its runner exited with 0, which it does both after its job and after a signal.
+        clean_exit: whether its runner exited with 0, so that its job may have ended normally.
     """
 
     runner: str

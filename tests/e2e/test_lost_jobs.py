@@ -4,6 +4,7 @@ import pytest
 from support.e2e.outage import Outage
 from support.e2e.replicas import Replicas
 from support.e2e.rig import HOME
+from support.weeks.scenes import use_custom_command
 
 from monitor.act.stored_losses import LOST_JOBS
 from monitor.model.losses import by_cause
@@ -262,8 +263,11 @@ async def test_paused_reruns_are_shown_and_resume_on_evidence_or_after_a_quiet_t
     ],
     ids=["within the grace period", "without its kubelet"],
 )
-async def test_job_that_succeeds_after_a_disruption_is_not_lost(tmp_path, automation, fault, arguments, lasts):
+async def test_job_that_succeeds_after_a_disruption_is_not_lost(
+    tmp_path, monkeypatch, automation, fault, arguments, lasts
+):
     site = await Site(tmp_path, automation).start()
+    use_custom_command(site.rig, monkeypatch)
     job = await site.running(jobs={"test": WorkflowJob(lasts=(lasts,))})
     site.faults.start(fault, cluster=HOME, **arguments)
     await site.rig.run(600, lambda _: site.losses)

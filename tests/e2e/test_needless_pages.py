@@ -139,10 +139,10 @@ async def test_alertmanager_does_not_page_again_while_jobs_start_after_a_long_ou
 
 async def test_helm_upgrades_in_a_row_do_not_fail_over_a_cluster_whose_listener_works_in_between(tmp_path):
     rig = await settled(tmp_path, Setup.ACTIVE_ACTIVE)
-    for upgrade in range(6):
+    for upgrade in range(8):
         await rig.begin(fault("listener_rollout", lasts=1.0, cluster=HOME, scale_set="linux"))
-        if upgrade == 2:
+        if upgrade == 4:
             await rig.begin(run_of(8, lasts=HOUR))
-        status = await rig.run(1.5 * MINUTE)
+        status = await rig.run(75.0)
     assert (status.switches, await pages(rig)) == ((), [])
     assert "keeps recreating it" in rig.found("ListenerCrashLoop")(status).sentence

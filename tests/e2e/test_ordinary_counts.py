@@ -3,7 +3,7 @@
 import pytest
 from support.e2e.rig import HOME
 from support.weeks.days import HOUR, MINUTE, Event, Setup
-from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled
+from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled, use_custom_command
 
 from monitor.notify.collect import alerts_of
 from monitor.sim.build import REPOSITORIES
@@ -76,8 +76,9 @@ async def test_cold_start_in_two_open_clusters_is_not_a_shared_problem(tmp_path)
 
 
 @pytest.mark.parametrize("github_responds", [True, False])
-async def test_job_that_finishes_during_its_eviction_is_not_called_lost(tmp_path, github_responds):
+async def test_job_that_finishes_during_its_eviction_is_not_called_lost(tmp_path, monkeypatch, github_responds):
     rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    use_custom_command(rig, monkeypatch)
     await rig.begin(run_of(1, lasts=8 * MINUTE))
     await rig.run(MINUTE)
     await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=12 * MINUTE))

@@ -319,17 +319,30 @@ class PodStatus(Wire, frozen=True):
     init_container_statuses: list[ContainerStatus] | None = None
 
 
-class Placement(Wire, frozen=True):
-    """The only field in use of a pod's ``spec``."""
+class Lifecycle(Wire, frozen=True):
+    """The hooks of a container. Only their presence is read."""
+
+
+class Entrypoint(Wire, frozen=True):
+    """How a container of a pod is started and stopped."""
+
+    name: str | None = None
+    command: list[str] | None = None
+    lifecycle: Lifecycle | None = None
+
+
+class RunningPodSpec(Wire, frozen=True):
+    """The fields in use of a pod's ``spec``."""
 
     node_name: str | None = None
+    containers: list[Entrypoint] | None = None
 
 
 class Pod(Wire, frozen=True):
     """``pods``."""
 
     metadata: Metadata
-    spec: Placement | None = None
+    spec: RunningPodSpec | None = None
     status: PodStatus | None = None
 
 

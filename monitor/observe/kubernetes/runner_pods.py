@@ -16,10 +16,13 @@ from monitor.observe.kubernetes.runners import Runner, pending_pod
 from monitor.system.log import clean
 
 INTERRUPTED_WITHIN = 60.0
-"""Seconds after an eviction in which a runner that exits was interrupted.
+"""Seconds after an eviction in which a runner that exits with 0 may have been interrupted.
 
-It exits with 0 after a signal too. With a long grace period, one that exits later has finished its job.
+Runner.Listener exits with 0 after a signal too. With a long grace period, one that exits later has finished its job.
 """
+
+_DEFAULT_ENTRYPOINT = api_types.Entrypoint(name=RUNNER_CONTAINER, command=["/home/runner/run.sh"])
+"""That of ARC's chart. The script exits with 143 when it passes a signal on, so with 0 the job has ended by itself."""
 
 JOB_ENDS_AFTER = 600.0
 """Seconds after which GitHub has ended the job of a runner that it can't reach."""
@@ -108,7 +111,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         since=since,
         # The kubelet reports its reason only when all containers have stopped.
         ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
-        finished=clean_exit and not 0 <= (exited_at or now) - since <= INTERRUPTED_WITHIN,
+        finished=clean_exit and not _may_be_interrupted(source, cause, (exited_at or now) - since),
         waiting=_not_running(source, state, node, now) if status.phase == "Running" else None,
         uid=metadata.uid,
         deleting=metadata.deletion_timestamp is not None,
@@ -122,6 +125,15 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         crashed=crashed,
         job_ends_at=stopped_at + JOB_ENDS_AFTER if stopped_at else 0.0,
     )
+
+
+def _may_be_interrupted(source: api_types.Pod, cause: LossCause | None, exited_after: float) -> bool:
+    """Return whether a runner that exited with 0, so many seconds after a disruption, may have lost its job."""
+    is_default = source.spec is not None and _DEFAULT_ENTRYPOINT in (source.spec.containers or ())
+    # A node that shuts down, or runs out of memory, can kill a step without a signal to the script.
+    if is_default and cause in {LossCause.DRAINED, LossCause.EVICTED}:
+        return False
+    return 0 <= exited_after <= INTERRUPTED_WITHIN
 
 
 def _not_running(source: api_types.Pod, state: api_types.State, node: str, now: float) -> Runner | None:

@@ -1,6 +1,6 @@
 """Parts from which a test builds one scene of an ordinary day."""
 
-from support.e2e.rig import SETTLED
+from support.e2e.rig import HOME, SETTLED
 from support.weeks.days import HOUR, MINUTE, Day, Event, Fault
 from support.weeks.play import DayRig
 
@@ -35,3 +35,16 @@ def fault(name, lasts=HOUR, **arguments):
 
 async def pages(rig):
     return [message.text for message in (await rig.reported()).messages if message.urgent]
+
+
+def use_custom_command(rig, monkeypatch):
+    """Start new runners without run.sh, so that their exit code does not show whether they were interrupted."""
+    objects = type(rig.world.arcs[HOME].objects)
+    default_pod = objects.runner_pod
+
+    def runner_pod(self, runner):
+        pod = default_pod(self, runner)
+        containers = [container | {"command": ["/entrypoint.sh"]} for container in pod["spec"]["containers"]]
+        return pod | {"spec": pod["spec"] | {"containers": containers}}
+
+    monkeypatch.setattr(objects, "runner_pod", runner_pod)

@@ -7,6 +7,7 @@ from monitor.observe.kubernetes.runner_pods import RUNNER_PODS
 from monitor.sim import kube_objects
 
 AT = 1_800_000_000.0
+RUN_SH = ["/home/runner/run.sh"]
 RUNNING = {"running": {}}
 
 
@@ -14,7 +15,7 @@ def exited(code, after=1.0, reason="Error"):
     return {"terminated": kube_objects.terminated(code, reason, AT - 600, AT + after)}
 
 
-def decoded(state, disruption="", *, phase="Running", reason=None):
+def decoded(state, disruption="", *, phase="Running", reason=None, **runner):
     status = {
         "phase": phase,
         "reason": reason,
@@ -25,7 +26,7 @@ def decoded(state, disruption="", *, phase="Running", reason=None):
         ],
     }
     metadata = {"name": "linux-runner-a", "namespace": "runners", "creationTimestamp": "2027-01-15T08:00:00Z"}
-    pod = {"metadata": metadata, "status": status}
+    pod = {"metadata": metadata, "spec": {"containers": [{"name": "runner", **runner}]}, "status": status}
     return RUNNER_PODS.of_object(
         msgspec.json.encode(kube_objects.disrupted(pod, disruption, AT) if disruption else pod), AT
     )
@@ -46,6 +47,15 @@ def decoded(state, disruption="", *, phase="Running", reason=None):
         (decoded(exited(0, after=900), "EvictionByEvictionAPI"), "drained", True, True),
         (decoded(exited(0, after=-5), "EvictionByEvictionAPI"), "drained", True, True),
         (decoded(RUNNING, "SomethingNew"), None, False, False),
+        (decoded(exited(0), "EvictionByEvictionAPI", command=RUN_SH), "drained", True, True),
+        (decoded(exited(143), "EvictionByEvictionAPI", command=RUN_SH), "drained", True, False),
+        (
+            decoded(exited(0), "EvictionByEvictionAPI", command=RUN_SH, lifecycle={"preStop": {}}),
+            "drained",
+            True,
+            False,
+        ),
+        (decoded(exited(0, reason="OOMKilled"), command=RUN_SH), "out-of-memory", True, False),
     ],
     ids=[
         "undisturbed",
@@ -60,6 +70,10 @@ def decoded(state, disruption="", *, phase="Running", reason=None):
         "long grace period lets it finish",
         "drained after its end",
         "unknown reason",
+        "default command finishes during a drain",
+        "default command is interrupted",
+        "hook may have stopped it",
+        "one step exceeds the memory limit",
     ],
 )
 def test_pod_gives_the_cause_and_end_of_its_job(pod, cause, ended, finished):
