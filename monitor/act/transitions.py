@@ -147,7 +147,11 @@ def lost(intent: Intent, assessment: Assessment) -> Event | None:
 def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
     """Return the event that ends a routine switch which is not safe any more. It does not wait for better readings."""
     if intent.course is Course.OPEN_ONLY:
-        return Event.TARGET_LOST if failing(intent, assessment) else None
+        reasons = failing(intent, assessment)
+        # The gate may be open already. While GitHub is slow, a rollback could read it as closed and leave it open.
+        if intent.unanswered:
+            reasons = tuple(check for check in reasons if check.passed is False and check.name != "github")
+        return Event.TARGET_LOST if reasons else None
     for state in intent.states:
         staying = (member_name(state.pool, cluster) for cluster in state.open if cluster not in intent.source)
         if not any(assessment.flows.get(name, UNKNOWN_FLOW).service in RUNNING_JOBS for name in staying):

@@ -146,3 +146,15 @@ async def test_helm_upgrades_in_a_row_do_not_fail_over_a_cluster_whose_listener_
         status = await rig.run(75.0)
     assert (status.switches, await pages(rig)) == ((), [])
     assert "keeps recreating it" in rig.found("ListenerCrashLoop")(status).sentence
+
+
+async def test_overflow_whose_write_is_not_visible_yet_leaves_no_standby_open_if_github_times_out(tmp_path):
+    rig = await settled(tmp_path, Setup.STANDBY)
+    await rig.begin(fault("github_lag", lasts=10 * MINUTE, seconds=MINUTE))
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=6 * MINUTE))
+    await rig.begin(run_of(4))
+    await rig.run(6 * MINUTE, until=lambda status: any(switch.unanswered for switch in status.running))
+    await rig.begin(fault("github_slow", lasts=20.0, seconds=30.0))
+    status = await rig.run(25 * MINUTE)
+    assert [switch.outcome for switch in status.switches] == ["done", "done"]
+    assert status.assessment.gates[f"linux@{AWAY}"] == "shut"
