@@ -142,6 +142,7 @@ async def test_helm_upgrades_in_a_row_do_not_fail_over_a_cluster_whose_listener_
     for upgrade in range(8):
         await rig.begin(fault("listener_rollout", lasts=1.0, cluster=HOME, scale_set="linux"))
         if upgrade == 4:
+            await rig.begin(fault("image_pull_slow", cluster=AWAY, seconds=20.0))
             await rig.begin(run_of(8, lasts=HOUR))
         status = await rig.run(75.0)
     assert (status.switches, await pages(rig)) == ((), [])
