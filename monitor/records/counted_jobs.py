@@ -19,7 +19,7 @@ from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
 from monitor.model.records import DELAYED_AFTER, PoolJobs, UnfinishedJob
 from monitor.model.service import KEEPS_UP, Service
-from monitor.model.verdict import Health
+from monitor.model.verdict import GateState, Health
 from monitor.records.pool_readings import BEHIND, STOPPED, PoolReadings, queued_since
 
 MOST_JOBS = 10_000
@@ -49,7 +49,8 @@ def _by_queue(readings: PoolReadings) -> Iterable[list[Member]]:
     by_queue: dict[str, list[Member]] = defaultdict(list)
     for member in readings.pool.members:
         flow = readings.flow(member)
-        has_jobs = member.cluster in readings.open or member.name in closed or member.gate.variable
+        is_open = member.cluster in readings.open or readings.assessment.gates.get(member.name) is GateState.OPEN
+        has_jobs = is_open or member.name in closed or member.gate.variable
         if has_jobs and (flow.backlog or flow.queued):
             by_queue[member.queue_name].append(member)
     return by_queue.values()

@@ -1,12 +1,12 @@
 """Counts, waits and causes stay true through the cold starts, restarts and losses of an ordinary day."""
 
 import pytest
-from support.e2e.rig import HOME
+from support.e2e.rig import AWAY, HOME
 from support.weeks.days import HOUR, MINUTE, Event, Setup
 from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled, use_custom_command
 
 from monitor.notify.collect import alerts_of
-from monitor.sim.build import REPOSITORIES
+from monitor.sim.build import REPOSITORIES, group_name
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun
 from monitor.status.headline import headline
@@ -236,3 +236,12 @@ async def test_incident_of_a_full_pool_stays_open_while_unlisted_jobs_may_wait_f
     assert not incident.resolved
     assert "on time" not in incident.next_step
     await rig.run(4 * MINUTE, until=lambda status: status.records.incidents[0].resolved)
+
+
+async def test_jobs_that_wait_for_a_standby_which_was_opened_by_hand_are_queued(tmp_path):
+    rig = await settled(tmp_path, Setup.STANDBY)
+    await rig.begin(fault("group_access_changed", group=group_name(AWAY), repositories=list(REPOSITORIES)))
+    await rig.begin(fault("image_pull_slow", cluster=AWAY, seconds=10 * MINUTE))
+    await rig.begin(run_of(12))
+    status = await rig.run(4 * MINUTE)
+    assert status.records.of("linux").queued == sum(job.started_at is None for job in rig.world.jobs.live()) > 0
