@@ -122,7 +122,10 @@ class DayRig(RigWithoutForecasts):
             self._shut_out_at.add(world.now)
         if event.restarts:
             await self.flush()
-            self.clock.advance(RESTART_TAKES)
+            for _ in range(int(RESTART_TAKES)):
+                self.clock.advance(1.0)
+                world.step()
+                self._chronicle.look()  # a drain can begin and end within the restart
             self.crash()
 
     async def flush(self) -> None:
