@@ -242,6 +242,7 @@ async def test_jobs_that_wait_for_a_standby_which_was_opened_by_hand_are_queued(
     rig = await settled(tmp_path, Setup.STANDBY)
     await rig.begin(fault("group_access_changed", group=group_name(AWAY), repositories=list(REPOSITORIES)))
     await rig.begin(fault("image_pull_slow", cluster=AWAY, seconds=10 * MINUTE))
+    await rig.run(MINUTE)
     await rig.begin(run_of(12))
     status = await rig.run(4 * MINUTE)
     assert status.records.of("linux").queued == sum(job.started_at is None for job in rig.world.jobs.live()) > 0
