@@ -130,7 +130,8 @@ def _lost(at: float, incident: IncidentDoc, pools: Collection[str], happened: Ac
     unknown = incident.impact.jobs_lost is None and not incident.switches
     if unknown and happened.faults_in(incident.started_at, at, faults.HIDES_CLUSTER):
         return 0
-    jobs = (job for job in happened.attempts if job.lost and job.listed and job.ended_at <= at)
+    # If its author cancels a job before GitHub misses the runner, GitHub shows an ordinary cancellation.
+    jobs = (job for job in happened.attempts if job.lost and job.listed and job.ended_at <= at and not job.withdrawn)
     return sum(
         job.pool in pools and job.cluster in incident.clusters and job.harmed_at >= incident.started_at - DELAYED
         for job in jobs

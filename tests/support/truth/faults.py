@@ -71,7 +71,8 @@ CAUSES = {
     "CredentialsRejected": CREDENTIALS,
     "ScaleSetGone": SCALE_SET,
     "SessionStuck": SESSION,
-    "StaleSession": SESSION,
+    # A listener that dies with its node does not close its session, so its successor gets a 409 for a while.
+    "StaleSession": SESSION | CLUSTER_GONE,
     "DuplicateScaleSet": _named("session_conflict"),
     "SharedScaleSetId": _named("scale_set_id_copied"),
     "OrphanListener": _named("orphan_listener runner_group_patched"),

@@ -42,6 +42,7 @@ class Attempt:
         routable: a scale set has its labels.
         lost: its runner was ended in the cluster.
         failed: its conclusion is a failure, for any reason.
+        withdrawn: its author cancelled it.
     """
 
     pool: str
@@ -56,6 +57,7 @@ class Attempt:
     routable: bool = True
     lost: bool = False
     failed: bool = False
+    withdrawn: bool = False
     runner: str = ""
 
     def suffered(self, since: float, until: float) -> bool:
@@ -197,5 +199,6 @@ class Chronicle:
             routable="self-hosted" not in job.labels,
             lost=job.interrupted,
             failed=job.conclusion == "failure",
+            withdrawn=job.withdrawn_at is not None,
             runner=job.runner_name,
         )

@@ -29,7 +29,10 @@ def wrong_queue_times(said: Reported, happened: ActualEvents) -> Iterator[Case]:
             continue
         if shown.jobs > len(own):
             yield Case("too high: jobs", end, f"at least {shown.jobs} {shown.pool} jobs for {len(own)}")
-        yield from _wrong_figures(shown, decided, end)
+        if decided:
+            yield from _wrong_figures(shown, decided, end)
+        else:
+            yield Case("figures without a job", end, f"{shown.on_time:.0f} % of {shown.pool} jobs")
 
 
 def _wrong_figures(shown: QueueTimes, decided: Sequence[Wait], end: float) -> Iterator[Case]:
