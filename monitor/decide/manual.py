@@ -398,7 +398,7 @@ def with_remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situat
         there = listed([pool.called(cluster) for cluster in found.there])
         return replace(decision, advice=f"{note}{there} can run the jobs", command=f"arc-monitor {found.command}")
     cluster, command = _repair(pool, state_of(situation, decision.pool), assessment)
-    return replace(decision, advice=f"Fix {cluster} first", command=command)
+    return replace(decision, advice=f"To investigate {cluster}, run", command=command)
 
 
 def joint_remedy(fleet: Fleet, states: Mapping[str, PoolState], decisions: Iterable[Decision]) -> Decision | None:

@@ -132,7 +132,7 @@ OUTAGES = {
         (
             "Cluster is unreachable: us-east",
             "Needs attention now",
-            "Fix eu-west first: `kubectl",
+            "To investigate eu-west, run: `kubectl",
             "jobs are running there",
             "Resolved: ",
         ),

@@ -31,7 +31,11 @@ TRUTH = {
         "arc-monitor switchover --back s-",
         "now",
     ),
-    "both-regions": ("us-east (gpu and linux). Runners aren't starting", "Fix us-east first: `kubectl", "now"),
+    "both-regions": (
+        "us-east (gpu and linux). Runners aren't starting",
+        "To investigate us-east, run: `kubectl",
+        "now",
+    ),
     "github-down": ("GitHub is having problems", "", "working hours"),
     "dark-standby": (
         "No data from the standby: gpu, linux in us-east; jobs are running in eu-west",

@@ -17,7 +17,7 @@ Change = Callable[[Scene], None]
 HOUR = 3600.0
 FAILOVER = f"{US} can run the jobs: `arc-monitor failover linux`"
 APPROVE = f"{US} can run the jobs: `arc-monitor approve p-2ea862f8`"
-REPAIR = f"Fix {EU} first: `kubectl get pods`"
+REPAIR = f"To investigate {EU}, run: `kubectl get pods`"
 
 
 def paused(seconds: float) -> Change:

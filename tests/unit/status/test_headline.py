@@ -111,7 +111,7 @@ PAUSE = Pause("linux-x64", "kim", "upgrade", samples.NOW - 60.0, samples.NOW + 4
         ),
         (
             lambda: east_fails(west="failed"),
-            f"Fix east-1 first: `{samples.runners_pending(samples.NOW).hints[0]}`",
+            f"To investigate east-1, run: `{samples.runners_pending(samples.NOW).hints[0]}`",
             "No cluster can run these jobs",
         ),
     ],

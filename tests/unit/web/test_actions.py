@@ -267,12 +267,12 @@ async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: ActionPa
     decision = replace(
         status.decisions["linux-x64"],
         proposal="",
-        advice="Fix west-1 first",
+        advice="To investigate west-1, run",
         command="kubectl --context west-1 get pods",
     )
     publish(desk.publisher, replace(status, proposals=(), decisions={"linux-x64": decision}))
     phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
-    assert "Fix west-1 first: kubectl --context west-1 get pods" in await phone.open("/act")
+    assert "To investigate west-1, run: kubectl --context west-1 get pods" in await phone.open("/act")
 
 
 async def test_status_page_links_to_actions_without_scripts(desk: ActionPageRig) -> None:
