@@ -119,6 +119,7 @@ class QueuedJobs:
         created: when they were queued, oldest first; an even sample if there are many, () if unknown.
         partial: more jobs may be queued, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
         reused: some are from an earlier reading, because the request budget is spent, and may have started since.
+        not_before: none was queued earlier. The other times are later for jobs that were first read after a gap.
     """
 
     label: str
@@ -131,6 +132,7 @@ class QueuedJobs:
     created: tuple[float, ...] = ()
     partial: bool = False
     reused: bool = False
+    not_before: float = 0.0
 
     def between(self, begin: float, end: float) -> "QueuedJobs":
         """Return the jobs that were queued after ``begin`` and no later than ``end``; all if that is unknown."""
@@ -398,6 +400,8 @@ class GitHubObservation:
         without_access: by scale set, queued jobs of the sentinel repositories that none of the pools' runner groups
             allows. They are not in ``queue``.
         held_jobs: ids of the jobs that this poll saw waiting for an approval or for their turn, not for a runner.
+        listed_after_start: by ``scale_set_key``, for how many seconds in total GitHub went on listing the jobs of
+            ``scale_set_waits`` as queued.
     """
 
     connection: str
@@ -426,6 +430,7 @@ class GitHubObservation:
     member_queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
     without_access: Mapping[str, QueuedJobs] = field(default_factory=dict)
     held_jobs: tuple[int, ...] = ()
+    listed_after_start: Mapping[str, float] = field(default_factory=dict)
 
 
 def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:

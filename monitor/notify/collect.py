@@ -8,8 +8,7 @@ from monitor.decide.manual import joint_remedy
 from monitor.metrics.health import FINDING, finding_labels
 from monitor.model.fleet import HOSTED, Fleet
 from monitor.model.member_name import MemberName, cluster_of, member_name
-from monitor.model.records import JobIncident, UnfinishedJob
-from monitor.model.service import Service
+from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
@@ -42,7 +41,7 @@ from monitor.records.alert_names import (
     slug_of,
 )
 from monitor.records.unaffected import is_unaffected, only_lacked_jobs
-from monitor.records.urgency import LATE, SEVERAL, rerun_step
+from monitor.records.urgency import LATE, MAY_RESOLVE_WITHIN, SEVERAL, rerun_step
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
 
@@ -61,12 +60,6 @@ REMEMBERED = 3600.0
 """Seconds for which a switch that did not succeed stays an alert, as in the Prometheus rule."""
 
 DAILY = 86_400.0
-
-STAND_IN_AFTER = 105.0
-"""Seconds for which an urgent incident waits for a more specific alert.
-
-By default, the alert for stranded jobs is sent 100 seconds after their incident has become urgent, and so comes first.
-"""
 
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
@@ -272,7 +265,6 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
     """Return a page for each incident whose queued jobs need a person, in case none of its alerts pages."""
     alerts = []
     for incident in (one for one in status.records.incidents if one.is_urgent and one.impact.queued):
-        overdue = incident.impact.longest_wait >= LATE or _only_full(incident, status)
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
         annotations = {
             "summary": lead(incident),
@@ -280,23 +272,12 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
             "runbook_url": runbook_url("jobs-wait"),
             "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
         }
-        settles = 0.0 if overdue or _has_waited_for_alert(incident, status) else STAND_IN_AFTER
+        # An earlier process has sent the page. This one needs time to confirm the cause again, and to continue it.
+        inherited = (incident.paged_at or 0.0) < status.snapshot.observer.started_at
+        settles = MAY_RESOLVE_WITHIN if inherited and incident.impact.longest_wait < LATE else 0.0
         alert = Alert({**labels, **own}, annotations, incident.started_at, settles=settles, restates=True)
         alerts.append(_at_page(alert, page_url))
     return alerts
-
-
-def _has_waited_for_alert(incident: JobIncident, status: Status) -> bool:
-    """Return whether the time for a more specific alert is up. Neither a restart nor a brief alert prolongs it."""
-    paged_at, started_at = incident.paged_at or status.at, status.snapshot.observer.started_at
-    # If the earlier process waited to the end, it has paged. This one then needs the time to confirm the cause again.
-    return started_at < paged_at + STAND_IN_AFTER <= status.at
-
-
-def _only_full(incident: JobIncident, status: Status) -> bool:
-    """Return whether a pool is full beside a closed member that looks usable. No finding pages for that."""
-    pools = (pool for pool in incident.open_pools if status.records.of(pool).service is Service.FULL)
-    return any(pool in status.decisions and status.decisions[pool].unused for pool in pools)
 
 
 def runs_again(alert: Alert, status: Status) -> bool:

@@ -5,7 +5,7 @@ PagerDuty sends no notification for a further event with the same key, and an ac
 part of the key.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.model.records import JobIncident
@@ -49,9 +49,9 @@ class _Page:
     kept_until: float = 0.0
 
 
-def delaying_jobs(incidents: Iterable[JobIncident]) -> set[str]:
-    """Return the ids of the incidents whose jobs are held up now. A moment in the queue is no delay."""
-    return {one.id for one in incidents if one.impact.stranded or (one.impact.queued and one.impact.delayed)}
+def _delays_jobs(incident: JobIncident) -> bool:
+    """Return whether an incident's jobs are held up now. A moment in the queue is no delay."""
+    return bool(incident.impact.stranded or (incident.impact.queued and incident.impact.delayed))
 
 
 class Escalations:
@@ -82,14 +82,14 @@ class Escalations:
         self._pages, self.recalled = {}, False
 
     def update(
-        self, active: Iterable[Alert], updates: Sequence[AlertUpdate], delayed: Collection[str], now: float
+        self, active: Iterable[Alert], updates: Sequence[AlertUpdate], records: Iterable[JobIncident], now: float
     ) -> tuple[AlertUpdate, ...]:
         """Return this cycle's updates for PagerDuty, with a trigger for each incident that has become worse.
 
         Args:
             active: alerts that have begun and not ended.
             updates: those that are new, due again, changed or resolved in this cycle.
-            delayed: ids of the incidents in which jobs are delayed now.
+            records: the incidents of the status.
             now: the cycle's time.
         """
         incidents: dict[Key, list[Alert]] = {}
@@ -101,15 +101,19 @@ class Escalations:
             for update in updates
             if update.alert.ends and not update.over and (update.was or not update.again)
         }
-        triggers = []
+        triggers, unresolved = [], {record.id: record for record in records if not record.resolved}
         for group, alerts in incidents.items():
             severity = loudest(alerts)
             urgent = [alert for alert in alerts if alert.severity is severity]
             page = self._pages.setdefault(group, _Page(0, severity, now))
             has_news = (group, severity) in news
-            delaying = {alert.incident for alert in urgent if alert.incident in delayed}
+            own = [unresolved[alert.incident] for alert in urgent if alert.incident in unresolved]
+            # Once a page is about one incident, another urgent one is news even before its first job is delayed.
+            delaying = {one.id for one in own if _delays_jobs(one) or (page.incidents and one.is_urgent)}
+            recovering = bool(own) and not any(one.jobs_wait for one in own)
             unreported = [alert for alert in urgent if alert.incident in delaying - page.incidents]
-            if _escalate(page, urgent, now, delaying=delaying, has_news=has_news) and not has_news:
+            worse = _escalate(page, urgent, now, delaying=delaying, recovering=recovering, has_news=has_news)
+            if worse and not has_news:
                 triggers.append(AlertUpdate(min(unreported or urgent, key=urgency), now))
         numbered = tuple(replace(update, alert=self.numbered(update.alert)) for update in (*updates, *triggers))
         self._pages = {
@@ -125,7 +129,9 @@ class Escalations:
         return replace(alert, escalation=page.escalation)
 
 
-def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, delaying: set[str], has_news: bool) -> bool:
+def _escalate(
+    page: _Page, urgent: Sequence[Alert], now: float, *, delaying: set[str], recovering: bool, has_news: bool
+) -> bool:
     """Update a page from its incident's most severe alerts; return whether the incident has become worse."""
     severity = urgent[0].severity
     rise = LOUDNESS.index(severity) - LOUDNESS.index(page.severity)
@@ -133,7 +139,7 @@ def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, delaying: set
         page.severity, page.no_command_since, page.incidents = severity, None, frozenset()
         page.has_command = page.paged_for_repair = False
     worse = rise > 0
-    if severity is Severity.PAGE:
+    if severity is Severity.PAGE and not recovering:
         if delaying - page.incidents:
             # The first delay may be what the page has just announced. A further incident is always news, unless this
             # process is still confirming what an earlier one has sent.

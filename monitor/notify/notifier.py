@@ -25,7 +25,7 @@ from monitor.notify.alert import (
 from monitor.notify.chores import CHECKLIST, ChoreTickets
 from monitor.notify.collect import alerts_of, runs_again, stand_ins, successful_switches
 from monitor.notify.delivery import Channel, EventReceiver, OpenHttp
-from monitor.notify.escalation import Escalations, delaying_jobs
+from monitor.notify.escalation import Escalations
 from monitor.notify.follow_ups import FollowUps
 from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.notify.slack import Slack
@@ -370,8 +370,9 @@ class Notifications:
         if not self._escalations.recalled:
             with suppress(MonitorError):  # the next cycle tries again
                 self._escalations.recall(await self._store.notices(), status.at)
-        delayed = delaying_jobs(status.records.incidents)
-        return self._escalations.update(self._direct_ledger.active.values(), updates, delayed, status.at)
+        return self._escalations.update(
+            self._direct_ledger.active.values(), updates, status.records.incidents, status.at
+        )
 
     def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
         """Return the alerts with fresh links to actions, if they are allowed."""
@@ -390,7 +391,10 @@ class Notifications:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""
         active, known = self._ledger.active, self._direct_ledger.active
         loud = {alert.key: alert for alert in unexplained(active.values(), alerts)}
-        loud |= {key: alert for key, alert in active.items() if identity_of(key) in known}
+        for key, alert in active.items():
+            if key not in loud and (sent := known.get(identity_of(key))) is not None:
+                # Outside an incident it has a thread of its own, and would page beside the alert that explains it.
+                loud[key] = sent if not alert.incident and sent.severity is not alert.severity else alert
         return [replace(alert, settles=0.0, lingers=0.0) for alert in loud.values()]
 
     @property

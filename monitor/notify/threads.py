@@ -19,6 +19,9 @@ from monitor.notify.chores import of_chore
 from monitor.records.alert_names import INCIDENT, OBSERVER_BLIND
 from monitor.records.overview import open_incidents
 
+_DELIVERED_WITHIN = 20.0
+"""Seconds for which an incident's page stays at least. Receivers wait for related alerts, and drop a shorter one."""
+
 
 def with_incidents(alerts: Sequence[Alert], status: Status, page_url: str = "") -> list[Alert]:
     """Return the alerts with the incidents that they are about, and the addresses of their pages."""
@@ -43,11 +46,13 @@ def _with_incident(alert: Alert, incident: JobIncident, page_url: str) -> Alert:
     restates = alert.restates or same_step or _is_cause(alert, incident)
     # The incident has already waited to see whether a person is needed.
     confirmed = incident.is_urgent and alert.severity is Severity.PAGE and _is_cause(alert, incident)
+    undelivered_for = (incident.paged_at or 0.0) + _DELIVERED_WITHIN - incident.updated_at if confirmed else 0.0
     return replace(
         alert,
         incident=incident.id,
         restates=restates,
         settles=0.0 if confirmed else alert.settles,
+        lingers=max(alert.lingers, undelivered_for),
         annotations={**alert.annotations, **link},
     )
 

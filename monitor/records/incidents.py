@@ -38,7 +38,7 @@ from monitor.records.jobs import open_clusters
 from monitor.records.mitigation import with_confirmed_cause, with_present_cause
 from monitor.records.pool_readings import BEHIND
 from monitor.records.sampling import CycleSamples
-from monitor.records.urgency import needs_operator, next_step
+from monitor.records.urgency import LATE, MAY_RESOLVE_WITHIN, Need, need_for_operator, next_step
 
 RESOLVED_AFTER = 300.0
 """Seconds for which a pool's jobs must start in time. A relapse before that belongs to the same incident."""
@@ -78,7 +78,7 @@ class IncidentTracker:
         self._current: dict[str, JobIncident] = {}
         self._clear_since: dict[str, float] = {}
         self._seen: dict[str, _Seen] = defaultdict(_Seen)
-        self._urgent_since: dict[str, float] = {}
+        self._needed_since: dict[str, float] = {}
 
     @property
     def incidents(self) -> tuple[JobIncident, ...]:
@@ -193,16 +193,18 @@ class IncidentTracker:
         """
         if incident.is_paging:
             return incident
-        has_paged = incident.severity is Severity.PAGE
-        if not needs_operator(status, harms):
-            self._urgent_since.pop(incident.id, None)
+        has_paged, need = incident.severity is Severity.PAGE, need_for_operator(status, harms)
+        lasted = status.at - self._needed_since.setdefault(incident.id, status.at)
+        beyond_doubt_for = lasted if has_paged else lasted - URGENT_AFTER
+        # A need that has lasted stands until the jobs run, because the count of stranded jobs can go up and down.
+        if need is Need.NONE and (beyond_doubt_for <= 0 or not incident.jobs_wait):
+            del self._needed_since[incident.id]
             return replace(incident, page_ended=has_paged)
-        if has_paged:
-            return replace(incident, page_ended=False, paged_at=status.at)
-        if status.at - self._urgent_since.setdefault(incident.id, status.at) < URGENT_AFTER:
-            return incident
-        del self._urgent_since[incident.id]
-        return replace(incident, severity=Severity.PAGE, paged_at=status.at)
+        pressing = need is Need.NOW or incident.impact.longest_wait >= LATE
+        if not harms or beyond_doubt_for < (0.0 if pressing else MAY_RESOLVE_WITHIN):
+            return replace(incident, page_ended=has_paged)
+        del self._needed_since[incident.id]
+        return replace(incident, severity=Severity.PAGE, page_ended=False, paged_at=status.at)
 
     def _impact(
         self,
@@ -231,11 +233,13 @@ class IncidentTracker:
         if without_runner := max(cut_off, sum(runners_lost), _lost_in_outage(members, incident.started_at, status)):
             lost = max(lost or 0, without_runner)
         waits = [now - job.since for job in waiting]
+        added = sum(min(seconds, step.seconds) for seconds in waits)
+        overcounted = sum(step.overcounted.get(name, 0.0) for name in incident.open_pools)
         return Impact(
             delayed=max(before.delayed, seen.started_late, sum(seconds > DELAYED_AFTER for seconds in waits)),
             longest_wait=max(before.longest_wait, *waits, 0.0),
             # A job may turn out to be older than it seemed, for example after a restart of the daemon.
-            job_seconds=max(before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits), sum(waits)),
+            job_seconds=max(before.job_seconds + added - overcounted, sum(waits)),
             lost=lost,
             queued=len(waiting),
             stranded=sum(len(harm.jobs.stranded) for harm in harms),
@@ -247,6 +251,7 @@ class IncidentTracker:
     def _keep(self, incident: JobIncident) -> None:
         if incident.closed:
             del self._current[incident.id], self._seen[incident.id]
+            self._needed_since.pop(incident.id, None)
             self._closed = (*self._closed[1 - MOST_KEPT :], incident)
         else:
             self._current[incident.id] = incident

@@ -7,7 +7,7 @@ Jobs that are still queued count once they have missed the objective.
 
 import math
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import reduce
 from typing import NamedTuple
 
@@ -37,11 +37,13 @@ class CycleSamples:
     Attributes:
         samples: by pool.
         failed: jobs that failed, by member name; without members whose jobs are not counted.
+        overcounted: by pool, the seconds for which jobs turn out to have been counted as queued after their start.
     """
 
     seconds: int
     samples: Mapping[str, Sample]
     failed: Mapping[str, int]
+    overcounted: Mapping[str, float] = field(default_factory=dict)
 
 
 class _Jobs(NamedTuple):
@@ -78,8 +80,21 @@ class Sampler:
             lost = count_losses(loss for member in pool.members for loss in self._new_losses(status, member))
             record = records[pool.name]
             samples[pool.name] = _sample(status, pool, record, runners, seconds, jobs.values(), lost, whole_queues)
+        overcounted = self._overcounted(status)
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
-        return CycleSamples(seconds, samples, failed)
+        return CycleSamples(seconds, samples, failed, overcounted)
+
+    def _overcounted(self, status: Status) -> dict[str, float]:
+        """Return by pool what the new readings of GitHub report as ``listed_after_start``."""
+        seconds: dict[str, float] = {}
+        for connection, seen in status.snapshot.github.items():
+            earlier = self._github.get(connection)
+            if not seen.listed_after_start or (earlier is not None and earlier.at == seen.at):
+                continue
+            for pool in (pool for pool in status.fleet.pools.values() if pool.connection == connection):
+                keys = {scale_set_key(member.gate.group, member.scale_set) for member in pool.members}
+                seconds[pool.name] = sum(seen.listed_after_start.get(key, 0.0) for key in keys)
+        return seconds
 
     def _new_losses(self, status: Status, member: Member) -> Sequence[RunnerLoss]:
         """Return a member's losses that were confirmed since the previous cycle, and since this process started."""
@@ -116,10 +131,12 @@ class Sampler:
             self._listed_at[member.name] = status.at
             # The first reading has jobs that started before it, which the previous process has counted.
             return _Jobs(seen.scale_set_waits[key] if earlier else (), estimated=False, ended=ended)
-        if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR:
+        wait = self._wait(status, member)
+        # While not all runs can be read, the lists miss late starts, and the figures would look too good.
+        lists_miss_late_jobs = wait is not None and (seen is None or not _queue_is_whole(seen))
+        if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR and not lists_miss_late_jobs:
             return _Jobs((), estimated=False, ended=ended)
-        waits = _estimated(status, member, before, flow, ended, self._wait(status, member))
-        return _Jobs(waits, estimated=True, ended=ended)
+        return _Jobs(_estimated(status, member, before, flow, ended, wait), estimated=True, ended=ended)
 
     def _wait(self, status: Status, member: Member) -> float | None:
         """Return how long the jobs that a member starts now have waited; None if it keeps up.
@@ -234,7 +251,11 @@ def _overdue(status: Status, pool: Pool, record: PoolJobs, objective: int, *, sa
     """
     overdue = record.older_than(objective, status.at)
     if overdue and sampled:
-        listed = sum(queue.between(-math.inf, status.at - objective).count for queue in _queues(status, pool) or ())
+        queues = _queues(status, pool) or ()
+        old_enough = sum(queue.between(-math.inf, status.at - objective).count for queue in queues)
+        # GitHub dates a re-run from its newest attempt. But if it lists 30 jobs and only 10 of all are not overdue,
+        # then 20 of the listed ones are.
+        listed = max(old_enough, sum(queue.count for queue in queues) - (record.queued - len(overdue)))
         ended = sum(job.found is not None and job.found.status == "completed" for job in overdue)
         count = min(listed + ended, len(overdue))
         overdue = [overdue[number * len(overdue) // count] for number in range(count)]

@@ -31,7 +31,7 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
-from monitor.records.alert_names import LOUDNESS
+from monitor.records.alert_names import LOUDNESS, severity_of
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
 from monitor.records.overview import open_incidents
@@ -121,11 +121,13 @@ def _attention(found: HeadlineDoc, status: Status) -> str:
 
 
 def _all_pools_unaffected(status: Status) -> bool:
-    """Return whether a cluster has failed, but the others start the jobs of every pool on time."""
-    failed = any(status.assessment.member(member.name).health is Health.FAILED for member in status.fleet.members)
+    """Return whether members have failed, but others start the jobs of every pool with a problem on time."""
+    failed = {one.pool for one in status.fleet.members if status.assessment.member(one.name).health is Health.FAILED}
     if not failed or _automation_stopped(status) or any(record.for_operator for record in status.records.jobs.values()):
         return False
-    return all(is_unaffected(status, name) for name in status.fleet.pools)
+    held_up = {name for name, record in status.records.jobs.items() if record.held_up}
+    to_switch = {name for name, decision in status.decisions.items() if decision.wanted}
+    return all(is_unaffected(status, name) for name in failed | held_up | to_switch)
 
 
 def _ongoing(status: Status) -> list[JobIncident]:
@@ -317,7 +319,18 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
     # A cluster stays failed for as long as it is unreachable, also after GitHub shows that its jobs start again.
     if jobs == _RUNNING and all(_works_unseen(status, cluster) for cluster in {one.cluster for one in serving}):
         return HeadlineDoc("warn", US, title, why)
-    return HeadlineDoc("bad", US, title, why, NO_ATTENTION if leaving else NOW)
+    if leaving:
+        return HeadlineDoc("bad", US, title, why, NO_ATTENTION)
+    return HeadlineDoc("bad", US, title, why, NOW if any(_is_urgent(status, one) for one in serving) else WORKING_HOURS)
+
+
+def _is_urgent(status: Status, failed: _Failed) -> bool:
+    """Return whether a failed member needs a person now. If another open one may run the jobs, its alert decides."""
+    state, finding = status.pools.get(failed.pool.name), failed.verdict.finding
+    opened = (status.assessment.member(member_name(failed.pool.name, name)) for name in (state.open if state else ()))
+    if finding is None or all(verdict.health is Health.FAILED for verdict in opened):
+        return True
+    return severity_of(finding, status) is Severity.PAGE
 
 
 def _works_unseen(status: Status, cluster: str) -> bool:

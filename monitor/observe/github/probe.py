@@ -361,6 +361,7 @@ class RestProbe:
             runner_version_ends=self._version_ends.ends,
             waits=self._queues.started(),
             scale_set_waits=self._queues.started_by_scale_set(),
+            listed_after_start=self._queues.listed_after_start(),
             overtaken=self._queues.overtaken,
             outcomes=self._queues.outcomes,
             unroutable=self._unroutable,

@@ -158,6 +158,7 @@ class WaitingJob:
         labels: what its ``runs-on`` asks for.
         group: for a job without labels, the case-folded runner group in which it ran last; else empty.
         reused: it is from an earlier reading, and may have started since.
+        not_before: the earliest time at which it may have been queued; None if ``created_at`` is exact.
     """
 
     created_at: float
@@ -166,6 +167,7 @@ class WaitingJob:
     url: str = field(default="", compare=False)
     group: str = field(default="", compare=False)
     reused: bool = field(default=False, compare=False)
+    not_before: float | None = field(default=None, compare=False)
 
     @property
     def repository(self) -> str:
@@ -303,6 +305,7 @@ class QueueReader:
         self._asked: set[frozenset[str]] = set()
         self._started: dict[str, JobCounts] = {}
         self._by_scale_set: dict[str, JobCounts] = {}
+        self._listed_after_start: dict[str, float] = {}
 
     def used(self, routing: JobRouting) -> frozenset[str]:
         """Return the scale sets that a job of these repositories has asked for since the start."""
@@ -318,6 +321,11 @@ class QueueReader:
         """Return the same as ``started`` by ``scale_set_key``, without jobs that several scale sets could take."""
         found, self._by_scale_set = self._by_scale_set, {}
         return {key: jobs.waits for key, jobs in found.items()}
+
+    def listed_after_start(self) -> dict[str, float]:
+        """Return by ``scale_set_key`` how long those jobs were still read as queued, because GitHub's lists lag."""
+        found, self._listed_after_start = self._listed_after_start, {}
+        return found
 
     async def read(self, routing: JobRouting, *, outcomes: bool = False) -> Waiting:
         """Read queued jobs if the budget allows as many requests as last time; otherwise return the last result.
@@ -508,6 +516,8 @@ class QueueReader:
             self._started[group] = self._started.get(group, JobCounts()) + counted
             if key := self._routing.ran_on(job.labels, group):
                 self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + counted
+                if job.id in last.since and last.at > started:
+                    self._listed_after_start[key] = self._listed_after_start.get(key, 0.0) + last.at - started
         return True
 
     def _wanted(
@@ -536,7 +546,7 @@ class QueueReader:
         if now - queued_at >= QUEUED_AT_MOST:
             return None
         group = "" if job.labels else self._starts.group_of((_runs_path(run), job.name))
-        return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "", group)
+        return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "", group, not_before=created_at)
 
     def _was_seen_queued(self, created_at: float) -> bool:
         # Each process estimates GitHub's clock anew, to within a second or two.
@@ -605,4 +615,5 @@ def queued_jobs(
         created=tuple(job.created_at for job in jobs[:: math.ceil(len(jobs) / _TIMES) or 1]),
         partial=partial,
         reused=any(job.reused for job in jobs),
+        not_before=min((job.not_before or job.created_at for job in jobs), default=0.0),
     )

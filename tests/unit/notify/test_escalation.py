@@ -11,7 +11,7 @@ from support.e2e.paged import RECEIVER, PagerRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.model.job_place import JobState
-from monitor.model.records import PoolJobs, Records, UnfinishedJob
+from monitor.model.records import Cause, Impact, IncidentState, JobIncident, PoolJobs, Records, UnfinishedJob
 from monitor.model.request import Request, Verb
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Outcome, SwitchKind
@@ -29,6 +29,7 @@ PAGE = replace(TICKET, labels={"alertname": "A", "severity": "page"})
 COMMAND = replace(PAGE, annotations={"remedy": "fail over"}, action=OfferedCommand("failover linux", "linux "))
 REPAIR = replace(PAGE, annotations={"remedy": "repair"})
 QUEUED = replace(PAGE, title="jobs are queued")
+RECOVERING = replace(REPAIR, title="jobs are starting again")
 
 MINUTES = {
     "unchanged": ([COMMAND] * 20, 0),
@@ -40,9 +41,16 @@ MINUTES = {
     "standby flaps": ([COMMAND, *[REPAIR] * 4] * 3, 1),
     "command was used": ([COMMAND, *[PAGE] * 9], 0),
     "there never was a command": ([PAGE, *[REPAIR] * 9], 0),
+    "command is gone after the jobs have started": ([COMMAND, *[RECOVERING] * 9], 0),
     "jobs queue at once": ([PAGE, *[QUEUED] * 9], 0),
     "jobs queue later": ([*[PAGE] * 6, QUEUED, *[PAGE] * 6, QUEUED], 1),
 }
+
+
+def _incident_of(alert: Alert) -> JobIncident:
+    state = IncidentState.RECOVERING if alert is RECOVERING else IncidentState.ONGOING
+    impact = Impact(delayed=1, queued=1) if alert is QUEUED else Impact()
+    return JobIncident("i-1", state, NOW, NOW, NOW, ("linux",), ("linux",), (HOME,), Cause(), impact=impact)
 
 
 @pytest.mark.parametrize("name", MINUTES)
@@ -52,7 +60,7 @@ def test_incident_escalates_only_when_it_gets_worse(name: str) -> None:
     numbers = [
         update.alert.escalation
         for minute, alert in enumerate(alerts)
-        for update in escalations.update([alert], (), {"i-1"} if alert is QUEUED else (), NOW + 60 * minute)
+        for update in escalations.update([alert], (), [_incident_of(alert)], NOW + 60 * minute)
     ]
     assert numbers == list(range(1, expected + 1))
 
@@ -92,7 +100,7 @@ async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str
         await rig.run(600)
     (first, second), still_open = rig.incidents()
     assert "can run the jobs" in first["summary"]
-    assert "Fix eu-west first" in second["summary"]
+    assert "To investigate eu-west, run" in second["summary"]
     assert still_open == 1
 
 
