@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from monitor.assess.evidence import describe
-from monitor.assess.outages import works_unseen
+from monitor.assess.outages import starts_without_api, works_unseen
 from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import Overflow, Thresholds
@@ -228,7 +228,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
     others = [other for other in members if other is not member]
     working = [other for other in others if member.expected and _works(view, other)]
     stopped_at = view.flows[member.name].since
-    better = _started_since(working, stopped_at)
+    better = [] if _only_without_jobs(view, member) else _started_since(working, stopped_at)
     outlook = _outlook(view, member, others, outperformed=bool(better))
     row = row_for(view.service[member.name], outlook)
     if row is None:
@@ -238,6 +238,12 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
     shedding_is_enough = row.shed and not relief.failover and outlook.covered
     urgency = Severity.TICKET if shedding_is_enough and row.urgency is Severity.PAGE else row.urgency
     return Response(relief, urgency, _job_start(better[0], stopped_at or 0.0) if better else None)
+
+
+def _only_without_jobs(view: View, member: MemberView) -> bool:
+    """Return whether no job waits for a member whose cluster is unreachable, and starts the jobs of other pools."""
+    unused = member.cluster.silent and view.flows[member.name].backlog is None
+    return unused and bool(starts_without_api(view, member.cluster))
 
 
 def _outlook(view: View, member: MemberView, others: Sequence[MemberView], *, outperformed: bool) -> Outlook:

@@ -14,6 +14,9 @@ from monitor.records.overview import chore_doc
 CHECKLIST = "checklist"
 """Label of such a ticket, with the code of its findings."""
 
+_MOST_SCALE_SETS = 3
+"""Most scale sets whose lost jobs one ticket lists, as many as its title names."""
+
 
 def of_chore(alert: Alert) -> bool:
     """Return whether an alert is a maintenance ticket, which belongs to no incident."""
@@ -47,16 +50,18 @@ class ChoreTickets:
                 {**self._labels, **own},
                 {**alert.annotations, "summary": chore_doc(chore).summary if chore else alert.annotations["summary"]},
                 alert.since,
-                brief=(inline(chore.detail), *_lost_jobs(chore, status)) if chore else alert.brief,
+                brief=_details(chore, status) if chore else alert.brief,
                 step=chore.next_step if chore else "",
             )
         self._tickets = {code: ticket for code, ticket in self._tickets.items() if code in listed or code in first}
         return [*others, *self._tickets.values()]
 
 
-def _lost_jobs(chore: Chore, status: Status) -> list[str]:
-    """Return a line with the address of each of the newest lost jobs; none for another chore."""
-    if chore.code != RUNNERS_LOST.code:
-        return []
-    findings = (one for one in status.assessment.member(chore.subjects[0]).findings if one.code == chore.code)
-    return [inline(fact.text) for finding in findings for fact in finding.evidence]
+def _details(chore: Chore, status: Status) -> tuple[str, ...]:
+    """Return what was seen. For lost jobs, that is the count and the newest addresses of each scale set."""
+    verdicts = map(
+        status.assessment.member, chore.subjects[:_MOST_SCALE_SETS] if chore.code == RUNNERS_LOST.code else ()
+    )
+    findings = [finding for verdict in verdicts for finding in verdict.findings if finding.code == chore.code]
+    lines = [line for finding in findings for line in (finding.sentence, *(fact.text for fact in finding.evidence))]
+    return tuple(map(inline, lines or [chore.detail]))

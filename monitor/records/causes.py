@@ -1,6 +1,6 @@
 """Name the cause of a pool's waiting or failing jobs."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from monitor.assess import RULES
@@ -39,6 +39,7 @@ class Harm:
     Attributes:
         since: when its oldest job was queued, or else when the cause began.
         members: those whose jobs are held up, the open ones first.
+        clusters: where the cause is; empty if it is at GitHub.
         finding: the cause; None if no rule names one. ``cause`` is its stored form.
     """
 
@@ -46,15 +47,9 @@ class Harm:
     jobs: PoolJobs
     since: float
     members: tuple[Member, ...]
+    clusters: tuple[str, ...]
     finding: Finding | None
     cause: Cause
-
-    @property
-    def clusters(self) -> tuple[str, ...]:
-        """Where the cause is; empty if it is at GitHub."""
-        if self.finding is not None and self.finding.subject.kind is SubjectKind.GITHUB:
-            return ()
-        return tuple(member.cluster for member in self.members)
 
 
 def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
@@ -65,7 +60,16 @@ def harm_of(status: Status, pool: Pool, jobs: PoolJobs) -> Harm:
     began = finding.since if finding is not None and finding.since is not None else status.at
     failing = finding is not None and finding.code == JOBS_FAIL
     since = jobs.waiting[0].since if jobs.waiting and not failing else min(began, status.at)
-    return Harm(pool, jobs, since, members, finding, stored_cause(finding, status))
+    return Harm(pool, jobs, since, members, _clusters(status, members, finding), finding, stored_cause(finding, status))
+
+
+def _clusters(status: Status, members: Sequence[Member], finding: Finding | None) -> tuple[str, ...]:
+    """Return where a cause is. A cluster that is only full beside a broken one has no part in it."""
+    if finding is not None and finding.subject.kind is SubjectKind.GITHUB:
+        return ()
+    flows, names_a_problem = status.assessment.flows, finding is not None and finding.code not in SYMPTOMS
+    broken = [member for member in members if names_a_problem and flows[member.name].service is not Service.FULL]
+    return tuple(member.cluster for member in broken or members)
 
 
 def stored_cause(finding: Finding | None, status: Status) -> Cause:
@@ -97,7 +101,8 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     if finding is None:
         return known
     seen = stored_cause(finding, status)
-    if known.code in SYMPTOMS or seen.title == known.title:
+    # The steps of a cold start have titles of their own, and share one sentence.
+    if known.code in SYMPTOMS or seen.title == known.title or seen.sentence == known.sentence:
         return seen
     if finding.code in SYMPTOMS:
         return known
@@ -136,7 +141,7 @@ def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs
     findings = [finding for finding in findings if not _may_be_restart(finding, jobs, status)]
     own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
     github = assessment.github(pool.connection)
-    explained = own is not None and (own.reaction.switches or waits_for_capacity(status, jobs))
+    explained = waits_for_capacity(status, jobs) or (own is not None and own.reaction.switches)
     if github.health is Health.FAILED and github.finding and not explained:
         return github.finding if github.finding.code == "GitHubUnwell" else own
     return own

@@ -148,22 +148,21 @@ def _without_runner(readings: PoolReadings, named: Counter[str], members: Sequen
 
 
 def _missing(readings: PoolReadings, member: Member) -> int:
-    """Return the jobs for which a member's cluster lacks a runner, without those that are lost or cancelled."""
+    """Return the users' jobs for which a member's cluster lacks a runner, without lost and cancelled ones."""
     flow, now = readings.flow(member), readings.assessment.at
     if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in readings.open):
         return 0  # without a listener and a controller, the number of runners is never corrected
     if _needs_confirming(flow):
         return min(flow.backlog.missing, flow.queued or 0)
-    # For a moment after an outage, ARC still asks for the runners of jobs that were lost or re-run long ago.
-    if flow.queued is not None and _just_recovered(readings, member):
-        return min(flow.backlog.missing, max(flow.queued, flow.shared_count))
     freed = (
         job.freed_at for job in readings.found() if job.member == member.name and job.freed_at and not job.may_start
     )
     cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
-    # A canary that is left on a closed member is no user's job, and needs no re-run.
-    canaries = 0 if member.cluster in readings.open else readings.canaries[member.name]
-    return max(0, flow.backlog.missing - cancelled - flow.surplus - canaries)
+    jobs = max(0, flow.backlog.missing - cancelled - flow.surplus - readings.canaries[member.name])
+    # For a moment after an outage, ARC still asks for the runners of jobs that were lost or re-run long ago.
+    if flow.queued is not None and _just_recovered(readings, member):
+        return min(jobs, max(flow.queued, flow.shared_count))
+    return jobs
 
 
 def _just_recovered(readings: PoolReadings, member: Member) -> bool:

@@ -135,7 +135,7 @@ def _is_bypassed(readings: PoolReadings, member: Member, jobs: Sequence[Unfinish
         return False
     peers = (readings.flow(peer) for peer in readings.pool.members if peer.cluster in readings.open)
     # Only GitHub's list shows the jobs that are assigned to a scale set without a listener.
-    works = any(peer.service in KEEPS_UP and peer.queued is not None for peer in peers)
+    works = any(peer.service in {*KEEPS_UP, Service.FULL} and peer.queued is not None for peer in peers)
     return works and all(readings.assessment.at - job.since <= DELAYED_AFTER for job in jobs)
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 
 from monitor.model.fleet import Pool
 from monitor.model.losses import by_cause
-from monitor.model.member_name import pool_of
+from monitor.model.member_name import MemberName, pool_of
 from monitor.model.records import (
     NO_SAMPLE,
     NO_TREND,
@@ -102,10 +102,16 @@ def _runbook(code: str) -> str:
     return f"/{runbook_path(code)}" if code in CODES else ""
 
 
+def _for_people(subject: str) -> str:
+    """Return a member's name as ``linux in eu-west``, and any other name unchanged."""
+    pool, cluster = MemberName.parse(subject)
+    return f"{pool} in {cluster}" if pool and cluster else subject
+
+
 def chore_doc(chore: Chore) -> ChoreDoc:
     """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
     subjects = set(chore.subjects)
-    named = [name for name in chore.subjects if pool_of(name) not in subjects]
+    named = [_for_people(name) for name in chore.subjects if pool_of(name) not in subjects]
     return ChoreDoc(
         code=chore.code,
         severity=chore.severity,

@@ -159,3 +159,26 @@ async def test_overflow_whose_write_is_not_visible_yet_leaves_no_standby_open_if
     status = await rig.run(25 * MINUTE)
     assert [switch.outcome for switch in status.switches] == ["done", "done"]
     assert status.assessment.gates[f"linux@{AWAY}"] == "shut"
+
+
+async def test_helm_upgrades_of_both_clusters_during_a_cold_start_are_no_shared_outage(tmp_path):
+    rig = await settled(tmp_path, Setup.OBSERVED_STANDBY, WINDOWS)
+    await rig.begin(run_of(8))
+    await rig.run(3 * MINUTE)
+    for _ in range(5):
+        for cluster in (HOME, AWAY):
+            await rig.begin(fault("listener_rollout", lasts=1.0, cluster=cluster, scale_set="linux"))
+        await rig.run(75.0)
+    assert await pages(rig) == []
+    assert "takes jobs in between" in rig.found("ListenerCrashLoop")(rig.status).sentence
+
+
+@pytest.mark.parametrize(("keeps_growing", "paged"), [(False, False), (True, True)])
+async def test_queue_behind_unlisted_jobs_pages_only_if_new_jobs_keep_arriving(tmp_path, keeps_growing, paged):
+    rig = await settled(tmp_path, Setup.OBSERVED_STANDBY, NodesPart(spare=20))
+    await rig.begin(run_of(90, UNLISTED, lasts=8 * MINUTE))
+    for step in range(5):
+        if keeps_growing or step == 0:
+            await rig.begin(run_of(10))
+        await rig.run(4.5 * MINUTE)
+    assert bool(await pages(rig)) == paged

@@ -6,9 +6,11 @@ from support.weeks.days import HOUR, MINUTE, Event, Setup
 from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled, use_custom_command
 
 from monitor.notify.collect import alerts_of
+from monitor.records.incident_text import cause_sentence
 from monitor.sim.build import REPOSITORIES, group_name
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun
+from monitor.sim.workflows import WorkflowJob
 from monitor.status.headline import headline
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
@@ -246,3 +248,65 @@ async def test_jobs_that_wait_for_a_standby_which_was_opened_by_hand_are_queued(
     await rig.begin(run_of(12))
     status = await rig.run(4 * MINUTE)
     assert status.records.of("linux").queued == sum(job.started_at is None for job in rig.world.jobs.live()) > 0
+
+
+async def test_burst_whose_first_jobs_start_before_the_cluster_is_read_keeps_its_queue(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    rig.world.arcs[HOME].scale_set("linux").min_runners = 2
+    await rig.begin(run_of(1, lasts=30.0))
+    await rig.run(2 * MINUTE)
+    await rig.begin(run_of(36, lasts=HOUR))
+    status = await rig.run(4 * MINUTE)
+    assert status.records.of("linux").queued == 6
+
+
+async def test_cause_follows_a_cold_start_from_the_new_node_to_the_image_pull(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(boot=(330.0, 330.0), pull=(400.0, 400.0)))
+    await rig.begin(run_of(4))
+    [incident] = (await rig.run(8 * MINUTE)).records.incidents
+    assert "image pull" in incident.cause.title
+    assert cause_sentence(incident) == "The cluster is adding nodes or pulling images."
+
+
+async def test_cold_start_keeps_its_wait_when_github_first_lists_its_jobs_minutes_later(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=1, boot=(290.0, 310.0), pull=(470.0, 490.0)))
+    await rig.begin(fault("github_packet_loss", lasts=5 * MINUTE, lost=1.0))
+    await rig.run(15.0)
+    jobs = run_of(8, lasts=HOUR).run.jobs | {"job 0": WorkflowJob(lasts=(4 * MINUTE,))}
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, jobs)))
+    status = await rig.run(8 * MINUTE)
+    assert status.records.of("linux").oldest(status.at) > 7 * MINUTE
+
+
+async def test_burst_from_zero_is_not_called_busy_and_keeps_its_wait_while_github_is_unreadable(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(fault("github_packet_loss", lasts=5 * MINUTE, lost=1.0))
+    await rig.begin(run_of(80))
+    await rig.run(7 * MINUTE, until=lambda status: status.records.of("linux").queued == 80)
+    await rig.begin(fault("github_packet_loss", lost=1.0))
+    status = await rig.run(3 * MINUTE)
+    [incident] = status.records.incidents
+    assert (incident.state, incident.impact.queued) == ("ongoing", 30)
+    assert cause_sentence(incident).startswith("Most runners up to maxRunners are still starting.")
+
+
+async def test_total_wait_of_a_burst_leaves_out_the_lag_of_githubs_list(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(fault("job_lists_lag", seconds=90))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, STAGGERED_JOBS), REPOSITORIES[0]))
+    [incident] = (await rig.run(24 * MINUTE)).records.incidents
+    waited = sum(wait.until - wait.since for wait in rig.happened().waits)
+    assert 0.9 * waited < incident.impact.job_seconds <= waited
+
+
+async def test_slack_ticket_counts_the_lost_jobs_of_each_cluster(tmp_path):
+    rig = await settled(tmp_path, Setup.ACTIVE_ACTIVE)
+    await rig.begin(run_of(6, lasts=HOUR))
+    await rig.run(MINUTE)
+    for cluster, runners in ((HOME, 1), (AWAY, 2)):
+        await rig.begin(fault("runner_pods_deleted", cluster=cluster, runners=runners))
+    await rig.run(7 * MINUTE)
+    [ticket] = (message.text for message in (await rig.reported()).messages if message.channel == "slack")
+    assert f"*Jobs lost their runners: linux in {HOME} and linux in {AWAY}*" in ticket
+    assert f"1 linux job lost its runner in {HOME}" in ticket
+    assert f"2 linux jobs lost their runners in {AWAY}" in ticket

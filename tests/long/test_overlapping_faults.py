@@ -48,6 +48,22 @@ HOURS = {
     "a new job gets the pending runner of a cancelled one": (122911, 248),
     "a stranded job starts between two searches": (122911, 282),
     "a listener returns after its jobs were cancelled": (122911, 294),
+    "a cluster returns and still wants the runners of lost jobs": (7802, 5),
+    "a listener is missing beside an unreachable cluster that works": (7802, 28),
+    "three jobs are stranded for a minute": (7802, 32),
+    "a listener's session outlives a brief outage": (7802, 36),
+    "re-runs are stranded again at the end": (7802, 64),
+    "a page would end before it is delivered": (7802, 89),
+    "a cluster becomes unreachable while a switch is blocked": (7802, 102),
+    "a second outage without a delayed job joins an open page": (7802, 107),
+    "an idle pool fails in both clusters": (7802, 132),
+    "a full cluster beside a broken one": (7802, 177),
+    "one pool's queue uses up the requests for all": (7802, 187),
+    "a full standby starts the jobs of a dead listener": (7802, 204),
+    "only one pool of an unreachable cluster gets jobs": (7802, 261),
+    "a standby is briefly unready while jobs run": (7802, 264),
+    "a canary is the only job of its pool": (7802, 272),
+    "one pool has lost a listener while another's queue is unread": (7802, 273),
 }
 
 
