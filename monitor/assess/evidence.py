@@ -153,6 +153,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         losing=still_losing(view, member),
         blocked=blocked_since(view, member),
         needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,
+        replaced_at=memory.replaced_at,
     )
 
 

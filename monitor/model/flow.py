@@ -222,6 +222,7 @@ class Ledger:
     jobs: KeptTally = KeptTally()
     listed: KeptTally = KeptTally()
     shared_queue: tuple[int, ...] = ()
+    replaced_at: float = 0.0
 
 
 NO_LEDGER: Final = Ledger()
@@ -362,6 +363,7 @@ class Flow:
         lost_in_outage: when each runner went offline that lost its job while the cluster was down.
         blocked: when each unassigned job that only this member can take was queued, oldest first.
         needed: whether a job of the last day could go to this member, and not to every other one of its pool.
+        replaced_at: when newer jobs took over the runners that were starting for cancelled ones.
     """
 
     state: FlowState
@@ -398,12 +400,14 @@ class Flow:
     lost_in_outage: tuple[float, ...] = ()
     blocked: tuple[float, ...] = ()
     needed: bool = False
+    replaced_at: float = 0.0
 
     def ledger(self, now: float) -> Ledger:
         """Return the state to store for a later process, with GitHub's listed jobs unless webhooks count the jobs."""
         jobs = self.jobs.kept(now)
         listed = KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
-        return Ledger(self.started_at, jobs, listed, tuple(sorted(set(map(round, self.shared_queue)))))
+        queued_at = tuple(sorted(set(map(round, self.shared_queue))))
+        return Ledger(self.started_at, jobs, listed, queued_at, self.replaced_at if self.backlog else 0.0)
 
 
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)

@@ -310,3 +310,14 @@ async def test_slack_ticket_counts_the_lost_jobs_of_each_cluster(tmp_path):
     assert f"*Jobs lost their runners: linux in {HOME} and linux in {AWAY}*" in ticket
     assert f"1 linux job lost its runner in {HOME}" in ticket
     assert f"2 linux jobs lost their runners in {AWAY}" in ticket
+
+
+async def test_run_that_replaced_a_cancelled_one_does_not_inherit_its_wait_after_a_restart(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=4.5 * MINUTE), UNLISTED))
+    await rig.run(4 * MINUTE)
+    await rig.begin(run_of(6, UNLISTED))
+    await rig.run(1.5 * MINUTE)
+    await rig.begin(Event(0.0, "restart", restarts=True))
+    status = await rig.run(MINUTE)
+    assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
