@@ -170,7 +170,7 @@ async def test_helm_upgrades_of_both_clusters_during_a_cold_start_are_no_shared_
             await rig.begin(fault("listener_rollout", lasts=1.0, cluster=cluster, scale_set="linux"))
         await rig.run(75.0)
     assert await pages(rig) == []
-    assert "takes jobs in between" in rig.found("ListenerCrashLoop")(rig.status).sentence
+    assert "works in between" in rig.found("ListenerCrashLoop")(rig.status).sentence
 
 
 @pytest.mark.parametrize(("keeps_growing", "paged"), [(False, False), (True, True)])
