@@ -182,3 +182,16 @@ async def test_queue_behind_unlisted_jobs_pages_only_if_new_jobs_keep_arriving(t
             await rig.begin(run_of(10))
         await rig.run(4.5 * MINUTE)
     assert bool(await pages(rig)) == paged
+
+
+async def test_cold_start_is_not_taken_for_a_stall_when_a_peer_starts_most_of_the_run(tmp_path):
+    rig = await settled(tmp_path, Setup.ACTIVE_ACTIVE)
+    await rig.begin(run_of(20, lasts=HOUR))
+    await rig.run(2 * MINUTE)
+    await rig.begin(fault("image_pull_slow", cluster=HOME, seconds=12 * MINUTE))
+    await rig.begin(fault("image_pull_slow", cluster=AWAY, seconds=8 * MINUTE))
+    await rig.begin(run_of(8, lasts=HOUR))
+    await rig.run(7 * MINUTE)
+    states = set()
+    await rig.run(4 * MINUTE, watch=lambda status: states.add(status.assessment.flows[f"linux@{HOME}"].service))
+    assert (states, await pages(rig)) == ({"slow"}, [])
