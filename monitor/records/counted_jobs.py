@@ -50,7 +50,9 @@ def _by_queue(readings: PoolReadings) -> Iterable[list[Member]]:
     for member in readings.pool.members:
         flow = readings.flow(member)
         is_open = member.cluster in readings.open or readings.assessment.gates.get(member.name) is GateState.OPEN
-        has_jobs = is_open or member.name in closed or member.gate.variable
+        # When an overflow ends, the standby keeps the jobs for which it is still starting runners.
+        lacks_runners = flow.backlog is not None and flow.backlog.missing > 0
+        has_jobs = is_open or lacks_runners or member.name in closed or member.gate.variable
         if has_jobs and (flow.backlog or flow.queued):
             by_queue[member.queue_name].append(member)
     return by_queue.values()

@@ -48,6 +48,7 @@ HOURS = {
     "a new job gets the pending runner of a cancelled one": (122911, 248),
     "a stranded job starts between two searches": (122911, 282),
     "a listener returns after its jobs were cancelled": (122911, 294),
+    "a standby breaks just as its overflow ends": (122911, 28),
     "a cluster returns and still wants the runners of lost jobs": (7802, 5),
     "a listener is missing beside an unreachable cluster that works": (7802, 28),
     "three jobs are stranded for a minute": (7802, 32),
