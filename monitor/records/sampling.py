@@ -255,7 +255,7 @@ def _overdue(status: Status, pool: Pool, record: PoolJobs, objective: int, *, sa
         old_enough = sum(queue.between(-math.inf, status.at - objective).count for queue in queues)
         # GitHub dates a re-run from its newest attempt. But if it lists 30 jobs and only 10 of all are not overdue,
         # then 20 of the listed ones are.
-        listed = max(old_enough, sum(queue.count for queue in queues) - (record.queued - len(overdue)))
+        listed = max(old_enough, sum(queue.count for queue in queues) - (len(record.waiting) - len(overdue)))
         ended = sum(job.found is not None and job.found.status == "completed" for job in overdue)
         count = min(listed + ended, len(overdue))
         overdue = [overdue[number * len(overdue) // count] for number in range(count)]

@@ -604,7 +604,9 @@ def _no_data(status: Status) -> HeadlineDoc | None:
         why += " The standby won't be used for failover until it can be checked."
         return HeadlineDoc("blind", OBSERVER, title, why, attention)
     subjects = _outermost([verdict.subject for verdict in blind])
-    title = f"{what} from {name_list([_subject(subject) for subject in subjects])}"
+    # A pool has no data only because its clusters have none.
+    sources = [subject for subject in subjects if subject.kind is not SubjectKind.POOL] or subjects
+    title = f"{what} from {name_list([_subject(subject) for subject in sources])}"
     return HeadlineDoc("blind", OBSERVER, title, why, attention)
 
 

@@ -321,3 +321,19 @@ async def test_run_that_replaced_a_cancelled_one_does_not_inherit_its_wait_after
     await rig.begin(Event(0.0, "restart", restarts=True))
     status = await rig.run(MINUTE)
     assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
+
+
+async def test_headline_names_only_the_cluster_while_its_api_restarts(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER)
+    await rig.begin(fault("api_unreachable", cluster=HOME))
+    assert headline(await rig.run(15.0)).title == f"No data from {HOME}"
+
+
+async def test_cold_start_is_not_blamed_on_github_after_a_push_has_replaced_its_jobs(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=7 * MINUTE), UNLISTED))
+    await rig.run(5.5 * MINUTE)
+    await rig.begin(run_of(6, UNLISTED))
+    await rig.begin(fault("github_packet_loss", lost=1.0))
+    await rig.run(3 * MINUTE)
+    assert {incident.code for _, incident in (await rig.reported()).incidents_shown()} == {"RunnersPending"}
