@@ -117,7 +117,9 @@ def _attention(found: HeadlineDoc, status: Status) -> str:
     late = any(status.records.of(name).older_than(limit, status.at) for one in waiting for name in one.open_pools)
     unresolved = (name for incident in status.records.incidents if incident.jobs_wait for name in incident.open_pools)
     may_be_late = any(status.records.of(name).may_hide_queue for name in unresolved)
-    return WORKING_HOURS if (late or may_be_late) and found.attention == NO_ATTENTION else found.attention
+    if found.attention == NO_ATTENTION and (late or may_be_late or _queue_unknown(status) is not None):
+        return WORKING_HOURS
+    return found.attention
 
 
 def _all_pools_unaffected(status: Status) -> bool:

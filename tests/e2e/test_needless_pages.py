@@ -195,3 +195,12 @@ async def test_cold_start_is_not_taken_for_a_stall_when_a_peer_starts_most_of_th
     states = set()
     await rig.run(4 * MINUTE, watch=lambda status: states.add(status.assessment.flows[f"linux@{HOME}"].service))
     assert (states, await pages(rig)) == ({"slow"}, [])
+
+
+async def test_run_that_arrives_late_in_a_cold_start_has_time_for_its_own_nodes(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(run_of(4))
+    await rig.run(8 * MINUTE)
+    await rig.begin(run_of(14))
+    status = await rig.run(14 * MINUTE)
+    assert (status.records.of("linux").queued, await pages(rig)) == (0, [])

@@ -331,9 +331,20 @@ async def test_headline_names_only_the_cluster_while_its_api_restarts(tmp_path):
 
 async def test_cold_start_is_not_blamed_on_github_after_a_push_has_replaced_its_jobs(tmp_path):
     rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
-    await rig.begin(Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=7 * MINUTE), UNLISTED))
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=9 * MINUTE), UNLISTED))
     await rig.run(5.5 * MINUTE)
+    await rig.begin(fault("github_slow", seconds=30.0))
+    await rig.run(2 * MINUTE)
     await rig.begin(run_of(6, UNLISTED))
+    causes = set()
+    await rig.run(3 * MINUTE, watch=lambda status: causes.update(one.cause.code for one in status.records.incidents))
+    assert causes == {"RunnersPending"}
+
+
+async def test_headline_is_not_calm_while_the_queue_of_a_full_pool_has_never_been_read(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(fault("github_pages_fail", page=1, of="jobs"))
+    await rig.begin(run_of(40, lasts=HOUR))
+    await rig.run(6 * MINUTE)
     await rig.begin(fault("github_packet_loss", lost=1.0))
-    await rig.run(3 * MINUTE)
-    assert {incident.code for _, incident in (await rig.reported()).incidents_shown()} == {"RunnersPending"}
+    assert headline(await rig.run(30.0)).attention == "working hours"
