@@ -204,3 +204,12 @@ async def test_run_that_arrives_late_in_a_cold_start_has_time_for_its_own_nodes(
     await rig.begin(run_of(14))
     status = await rig.run(14 * MINUTE)
     assert (status.records.of("linux").queued, await pages(rig)) == (0, [])
+
+
+async def test_cold_start_still_makes_progress_after_a_restart_of_the_api_server(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(run_of(9))
+    await rig.run(6 * MINUTE)
+    await rig.begin(fault("api_unreachable", lasts=25.0, cluster=HOME))
+    await rig.run(3 * MINUTE)
+    assert await pages(rig) == []

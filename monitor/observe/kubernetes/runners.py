@@ -436,7 +436,9 @@ class RunnerReader:
         All sets are unknown if one without counts of its own can't be counted. The reasons are None if there is no sign
         of missing runners. Never raises.
         """
-        every = sets.items or ()
+        # What is known outlasts a failed poll. Otherwise a cold start would show no progress for a while after it.
+        if (every := sets.items) is None:
+            return sets, None, ()
         # Runners missing at the first poll may have been missing for a long time: examine them immediately.
         first_poll = self._known is None
         begin = now - SHORT if first_poll else now
@@ -463,7 +465,7 @@ class RunnerReader:
         found = [known.troubles for _, known in sorted(self._known.items()) if known.troubles is not None]
         troubles = tuple(each for one in found for each in one) if found else None
         counted = {key: self._known[key].aged(one) for key, one in counted.items()}
-        items = sets.items and tuple(counted.get(_key(one), one) for one in every)
+        items = tuple(counted.get(_key(one), one) for one in every)
         return replace(sets, items=items), troubles, tuple(gaps.values())
 
     async def _read(
