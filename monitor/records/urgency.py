@@ -12,7 +12,7 @@ from monitor.model.switch import SwitchKind
 from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Decision, Health, Severity
 from monitor.records.alert_names import NOT_NEEDED, severity_of
-from monitor.records.causes import Harm, waits_for_capacity
+from monitor.records.causes import RESTART_TAKES, Harm, waits_for_capacity
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import kind_name, opening_step
 
@@ -44,13 +44,19 @@ def need_for_operator(status: Status, harms: Sequence[Harm]) -> Need:
     ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
     stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
     # Jobs that wait for capacity will start by themselves, so they are worth a ticket.
-    stuck = (harm for harm in ours if not waits_for_capacity(status, harm.jobs))
+    stuck = (harm for harm in ours if not (waits_for_capacity(status, harm.jobs) or _briefly_unread(status, harm)))
     late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in stuck)
     affected = [harm for harm in ours if not is_unaffected(status, harm.pool.name, harm.jobs)]
     if late >= SEVERAL or any(_cause_is_worth_a_page(status, harm) for harm in affected):
         return Need.NOW
     for_switches = max((_need_for_switch(status, harm) for harm in affected), default=Need.NONE)
     return max(for_switches, Need.IF_IT_LASTS if stranded >= SEVERAL else Need.NONE)
+
+
+def _briefly_unread(status: Status, harm: Harm) -> bool:
+    """Return whether the jobs' clusters may only be restarting their API, which hides the progress of a cold start."""
+    verdicts = (status.assessment.member(member.name) for member in harm.members)
+    return all(one.seen is Health.BLIND and status.at - one.seen_since < RESTART_TAKES for one in verdicts)
 
 
 def _cause_is_worth_a_page(status: Status, harm: Harm) -> bool:

@@ -206,10 +206,13 @@ async def test_run_that_arrives_late_in_a_cold_start_has_time_for_its_own_nodes(
     assert (status.records.of("linux").queued, await pages(rig)) == (0, [])
 
 
-async def test_cold_start_still_makes_progress_after_a_restart_of_the_api_server(tmp_path):
+@pytest.mark.parametrize("minutes", [6, 10])
+async def test_restart_of_the_api_server_during_a_cold_start_sends_no_page(tmp_path, minutes):
     rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
     await rig.begin(run_of(9))
-    await rig.run(6 * MINUTE)
-    await rig.begin(fault("api_unreachable", lasts=25.0, cluster=HOME))
-    await rig.run(3 * MINUTE)
+    await rig.run(minutes * MINUTE)
+    await rig.begin(fault("api_unreachable", lasts=55.0, cluster=HOME))
+    status = await rig.run(75.0)
+    assert status.assessment.flows[f"linux@{HOME}"].backlog.progressing
+    await rig.run(MINUTE)
     assert await pages(rig) == []

@@ -443,7 +443,9 @@ async def test_without_sentinels_the_queue_comes_from_webhooks() -> None:
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
     seen = await probe.poll()
     assert seen.queue == {
-        label: QueuedJobs(label, 1, int(at), (f"https://github.com/acme/web/job/{number}",), created=(int(at),))
+        label: QueuedJobs(
+            label, 1, int(at), (f"https://github.com/acme/web/job/{number}",), created=(int(at),), not_before=int(at)
+        )
         for label, at, number in (("arc-linux", START, 1), ("arc-big", scene.clock.at - 20, 2))
     }
 
