@@ -137,6 +137,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         untested=memory.stalled_at > (member.last_job_at or 0.0),
         stalled_at=memory.stalled_at,
         behind_for=memory.behind_for,
+        may_hide_late_jobs=flow.may_hide_late_jobs,
         failing=memory.outcomes.failing(view.now),
         backlog=flow.backlog,
         queued=queue.count if queue else None,

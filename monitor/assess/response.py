@@ -188,7 +188,14 @@ TABLE: tuple[Row, ...] = (
         _ON_LOAD,
         urgency=_PAGE,
     ),
-    Row(_FULL, "a job has been queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
+    Row(
+        _FULL,
+        "a job has been queued for `queue_age` (for a minute if the pool has been full for twice `queue_age`, and no "
+        "webhooks show the jobs ahead of it)",
+        lambda it: it.flow.overdue,
+        _ON_LOAD,
+        urgency=_TICKET,
+    ),
     Row(_FULL, "otherwise", _always, _ON_LOAD),
 )
 """The first row that applies decides. Where none does, nothing happens."""
@@ -248,7 +255,6 @@ def _only_without_jobs(view: View, member: MemberView) -> bool:
 
 def _outlook(view: View, member: MemberView, others: Sequence[MemberView], *, outperformed: bool) -> Outlook:
     """Return the table's input for a member."""
-    feed = member.github.observation.feed if member.github and member.github.observation else None
     # The flow can't show that a whole cluster is gone, or that jobs start and then fail. The rules find both.
     causes = (finding for finding in view.of(member) if finding.reaction.switches and finding.health is Health.FAILED)
     failed_subjects = {cause.subject.kind for cause in causes if cause.impact}
@@ -258,7 +264,7 @@ def _outlook(view: View, member: MemberView, others: Sequence[MemberView], *, ou
         outperformed=outperformed,
         covered=any(other.gate is GateState.OPEN and view.service[other.name] in KEEPS_UP for other in others),
         spare=any(not other.expected and not other.disabled and other.member.eligible for other in others),
-        blind=feed is None or not feed.whole,
+        blind=not member.sees_all_jobs,
         lost=SubjectKind.CLUSTER in failed_subjects,
         failing=SubjectKind.MEMBER in failed_subjects,
         rescues=member.pool.policy.rescues,

@@ -15,8 +15,11 @@ class JobFlow:
         readable: whether the cluster or GitHub could be read well enough to notice work.
         working: whether a job runs, or one started within the serving window; ``started_at`` is when one last did.
         at_limit: whether all runners up to ``maxRunners`` are in use.
+        may_hide_late_jobs: whether that has lasted for twice ``queue_age``, and no source shows the jobs of all
+            repositories beyond the limit.
         backlog: the jobs that wait for it; None if no source shows any.
-        overdue: whether a job has waited for ``queue_age``; it stays so until the longest wait has halved.
+        overdue: whether a job has waited for ``queue_age``, or is delayed behind jobs that may have; it stays so until
+            the longest wait has halved.
         down_since: since when its cluster, controller or listener is gone and no job has started; None if all are
             there. ``down_for`` is until the reading.
         holding: whether most of the wanted runners run and none was lost, so it is only out of capacity. A member
@@ -28,6 +31,7 @@ class JobFlow:
     working: bool = False
     started_at: float | None = None
     at_limit: bool = False
+    may_hide_late_jobs: bool = False
     backlog: Backlog | None = None
     overdue: bool = False
     down_since: float | None = None

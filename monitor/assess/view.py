@@ -395,6 +395,12 @@ class MemberView:
         return observation.at if observation else self.at
 
     @property
+    def sees_all_jobs(self) -> bool:
+        """Return whether webhooks show the queued jobs of all repositories, and not only of the sentinels."""
+        observation = self.github.observation if self.github else None
+        return observation is not None and observation.feed is not None and observation.feed.whole
+
+    @property
     def gauges(self) -> ListenerGauges | None:
         """Return the metrics of its listener; None if they are not read, or were not in this poll."""
         observation, own = self.cluster.observation, self.listener

@@ -347,6 +347,7 @@ class Flow:
         kept_up_since: since when its service has been idle or serving without a break; None while it is not.
         untested: it has started no job since it stalled or its load was shed, which it last was at ``stalled_at``.
         behind_for: seconds for which it has not kept up recently.
+        may_hide_late_jobs: it has long been at its limit, and no source shows the waiting jobs of all repositories.
         failing: its newest jobs have all failed; see ``Outcomes``.
         shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
         from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
@@ -384,6 +385,7 @@ class Flow:
     untested: bool = False
     stalled_at: float = 0.0
     behind_for: float = 0.0
+    may_hide_late_jobs: bool = False
     failing: bool = False
     backlog: Backlog | None = None
     queued: int | None = None

@@ -34,6 +34,7 @@ from monitor.model.verdict import (
 from monitor.records.alert_names import LOUDNESS, severity_of
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
+from monitor.records.jobs import open_clusters
 from monitor.records.overview import open_incidents
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
@@ -459,17 +460,26 @@ def _queued(status: Status) -> HeadlineDoc | None:
 
 def _queue_unknown(status: Status) -> HeadlineDoc | None:
     """Return the headline for pools that have been at their limit for a while, and whose queue no source shows."""
-    limit, flows = status.fleet.thresholds.queue_age, status.assessment.flows
-    full = [
-        name
-        for name, record in status.records.jobs.items()
-        if record.service == Service.FULL and not record.queue_known
-        if any(flows[member.name].behind_for >= limit for member in status.fleet.pools[name].members)
-    ]
+    full = [name for name, pool in status.fleet.pools.items() if _may_have_late_jobs(status, pool)]
     if not full:
         return None
-    why = "Jobs may be waiting for a free runner. To see the queue, set sentinel_repositories or enable webhooks."
+    why = (
+        "Jobs may be waiting for a free runner. "
+        "To see them, add their repositories to sentinel_repositories or enable webhooks."
+    )
     return HeadlineDoc("warn", OBSERVER, f"At the runner limit: {name_list(full)}; queue unknown", why)
+
+
+def _may_have_late_jobs(status: Status, pool: Pool) -> bool:
+    record = status.records.of(pool.name)
+    if record.service != Service.FULL:
+        return False
+    flows = {member.cluster: status.assessment.flows[member.name] for member in pool.members}
+    if not record.queue_known:
+        return any(flow.behind_for >= status.fleet.thresholds.queue_age for flow in flows.values())
+    # An open member that has room would take the jobs.
+    opened = open_clusters(status.assessment, pool, status.pools.get(pool.name))
+    return all(flows.get(cluster, UNKNOWN_FLOW).may_hide_late_jobs for cluster in opened)
 
 
 def _lost_source(status: Status) -> HeadlineDoc | None:

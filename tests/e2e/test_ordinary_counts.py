@@ -348,3 +348,15 @@ async def test_headline_is_not_calm_while_the_queue_of_a_full_pool_has_never_bee
     await rig.run(6 * MINUTE)
     await rig.begin(fault("github_packet_loss", lost=1.0))
     assert headline(await rig.run(30.0)).attention == "working hours"
+
+
+async def test_pool_that_stays_full_is_not_called_healthy_while_unlisted_jobs_may_wait(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
+    await rig.begin(run_of(1, lasts=HOUR))
+    await rig.begin(run_of(40, UNLISTED, lasts=HOUR))
+    assert headline(await rig.run(8 * MINUTE)).title == "All healthy"
+    status = await rig.run(3 * MINUTE)
+    assert (headline(status).title, status.records.incidents) == ("At the runner limit: linux; queue unknown", ())
+    await rig.begin(run_of(2))
+    [incident] = (await rig.run(2 * MINUTE)).records.incidents
+    assert (incident.cause.code, incident.impact.queued, await pages(rig)) == ("AllBusy", 2, [])
