@@ -391,8 +391,15 @@ class Notifications:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""
         active, known = self._ledger.active, self._direct_ledger.active
         loud = {alert.key: alert for alert in unexplained(active.values(), alerts)}
+        present = {alert.key for alert in alerts}
         for key, alert in active.items():
-            if key not in loud and (sent := known.get(identity_of(key))) is not None:
+            sent = known.get(identity_of(key))
+            if sent is None:
+                continue
+            if key not in present and alert.severity is Severity.PAGE and sent.severity is not Severity.PAGE:
+                # Its problem is gone, and it only lingers. That is no reason to begin paging.
+                loud[key] = sent
+            elif key not in loud:
                 # Outside an incident it has a thread of its own, and would page beside the alert that explains it.
                 loud[key] = sent if not alert.incident and sent.severity is not alert.severity else alert
         return [replace(alert, settles=0.0, lingers=0.0) for alert in loud.values()]
