@@ -1,5 +1,7 @@
 """Counts, waits and causes stay true through the cold starts, restarts and losses of an ordinary day."""
 
+from dataclasses import replace
+
 import pytest
 from support.e2e.rig import AWAY, HOME
 from support.weeks.days import HOUR, MINUTE, Event, Setup
@@ -66,6 +68,15 @@ async def test_run_that_replaces_a_cancelled_one_does_not_inherit_its_wait(tmp_p
     )
     await rig.run(4 * MINUTE)
     await rig.begin(run_of(6, successor))
+    status = await rig.run(3 * MINUTE)
+    assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
+
+
+async def test_run_that_replaces_another_during_a_restart_does_not_inherit_its_wait(tmp_path):
+    rig = await settled(tmp_path, Setup.ONE_CLUSTER, WINDOWS)
+    await rig.begin(Event(0.0, "run", TracedRun(0.0, run_of(6).run.jobs, cancelled_after=4 * MINUTE + 20), UNLISTED))
+    await rig.run(4 * MINUTE)
+    await rig.begin(replace(run_of(6, UNLISTED), restarts=True))
     status = await rig.run(3 * MINUTE)
     assert 2 * MINUTE < status.records.of("linux").oldest(status.at) < 4 * MINUTE
 
