@@ -5,6 +5,7 @@ from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.member_name import MemberName, member_name
 from monitor.model.records import DELAYED_AFTER, JOBS_FAIL, PoolJobs
+from monitor.model.service import Service
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Outcome
 from monitor.model.text import HOUR
@@ -65,9 +66,11 @@ def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
 
 def _starts_jobs(status: Status, member: str) -> bool:
     assessment = status.assessment
-    flow, healthy = assessment.flows.get(member, UNKNOWN_FLOW), assessment.member(member).seen is Health.HEALTHY
+    flow, seen = assessment.flows.get(member, UNKNOWN_FLOW), assessment.member(member).seen
+    # While a cluster can't be read, GitHub still shows that its jobs start.
+    works = seen is Health.HEALTHY or (seen is Health.BLIND and flow.service is Service.SERVING)
     is_open = assessment.gates.get(member) is GateState.OPEN
-    return healthy and is_open and flow.service in RUNNING_JOBS and not flow.failing
+    return works and is_open and flow.service in RUNNING_JOBS and not flow.failing
 
 
 def affects_no_pool(finding: Finding, status: Status) -> bool:
