@@ -384,7 +384,8 @@ def _explains(incident: JobIncident, harm: Harm, harms: Mapping[str, Harm], now:
     if harm.cause.wide and incident.jobs_wait:
         return True
     # A pool that had left the incident gets stuck in the same cluster again, before a rule has named the cause.
-    if not harm.cause.code and harm.pool.name in incident.pools and incident.jobs_wait:
+    unrepaired = incident.jobs_wait or incident.cause_remains
+    if not harm.cause.code and harm.pool.name in incident.pools and unrepaired:
         return True
     vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
     return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)

@@ -65,6 +65,8 @@ HOURS = {
     "a standby is briefly unready while jobs run": (7802, 264),
     "a canary is the only job of its pool": (7802, 272),
     "one pool has lost a listener while another's queue is unread": (7802, 273),
+    "a listener is down, and the cluster that does its work becomes unreachable": (7903, 3),
+    "jobs get stuck when the cluster of a mitigated incident is tried again": (7903, 160),
 }
 
 
