@@ -124,6 +124,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         oldest=max(waits, default=None),
         running=busy_runners(member),
         started_at=member.last_job_at,
+        worked_at=max(member.last_job_at or 0.0, (last_worked(member) or 0.0) if member.cluster.silent else 0.0),
         ended=jobs.recent(view.now),
         jobs=jobs,
         listed=member.group_memory.begun,

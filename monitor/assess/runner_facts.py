@@ -37,8 +37,17 @@ def reached_limit(member: MemberView) -> bool:
     if not limit:
         return False
     if member.runner_sets is None:
-        return not member.shared and member.group_memory.working is not None and limit <= (busy_runners(member) or 0)
+        busy = _busy_by_name(member) if member.shared else busy_runners(member) or 0
+        return member.group_memory.working is not None and limit <= busy
     return at_limit(member.wanted, limit)
+
+
+def _busy_by_name(member: MemberView) -> int:
+    """Return how many busy runners of a shared group are the member's. Another cluster's may have the same names."""
+    if member.counts is None or member.spread:
+        return 0
+    own = member.member.scale_set.casefold()
+    return sum(busy for runner_set, busy in member.counts.working_in.items() if own in owners_of(runner_set))
 
 
 def assigned_without_runners(member: MemberView) -> Evidence | None:

@@ -85,6 +85,7 @@ class RunnerCounts:
             started.
         versions: newest version of the online runners, by name of their EphemeralRunnerSet.
         lost: ids of the runners that are offline and still have a job, by name of their EphemeralRunnerSet.
+        working_in: number of the online runners that have a job, by name of their EphemeralRunnerSet.
     """
 
     group: str
@@ -96,6 +97,7 @@ class RunnerCounts:
     offline_ids: frozenset[int] = frozenset()
     versions: Mapping[str, str] = field(default_factory=dict)
     lost: Mapping[str, frozenset[int]] = field(default_factory=dict)
+    working_in: Mapping[str, int] = field(default_factory=dict)
 
     @property
     def total(self) -> int:

@@ -67,6 +67,7 @@ HOURS = {
     "one pool has lost a listener while another's queue is unread": (7802, 273),
     "a listener is down, and the cluster that does its work becomes unreachable": (7903, 3),
     "jobs get stuck when the cluster of a mitigated incident is tried again": (7903, 160),
+    "a fenced cluster works again, stays unreachable, and is full once it is opened": (7903, 225),
 }
 
 

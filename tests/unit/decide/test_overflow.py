@@ -240,13 +240,23 @@ def test_standby_that_swallows_jobs_closes_while_the_active_member_runs_jobs(hom
     assert step(past(scene, Routine.OVERFLOW, 10)) == ((Routine.OVERFLOW_FAILED, US) if closes else None)
 
 
-@pytest.mark.parametrize(("oldest", "closes"), [(10, False), (60, True)])
-def test_reopened_member_without_data_closes_only_once_a_job_is_late(oldest, closes):
-    scene = scene_of(overflow=(US,)).flow(HOME, Service.FULL).flow(STANDBY, Service.DOWN, waiting=1, oldest=oldest)
+@pytest.mark.parametrize(
+    ("oldest", "open_for", "quiet_for", "closes"),
+    [
+        pytest.param(10, 60, 1000, False, id="new job"),
+        pytest.param(60, 60, 1000, True, id="late job"),
+        pytest.param(600, 10, 1000, False, id="job from before the reopening"),
+        pytest.param(600, 400, 120, False, id="runners may be busy"),
+        pytest.param(600, 400, 300, True, id="no start for queue_age"),
+    ],
+)
+def test_reopened_member_without_data_closes_only_once_a_job_is_late(oldest, open_for, quiet_for, closes):
+    scene = scene_of(overflow=(US,)).flow(HOME, Service.FULL)
+    scene.flow(STANDBY, Service.DOWN, waiting=1, oldest=oldest, worked_at=NOW - quiet_for)
     fence = Fence(US, "s-1", NOW - 1000, "no runner starts")
     scene.states["linux"] = replace(scene.states["linux"], fences=(fence,))
     scene.put(verdict(SubjectKind.MEMBER, STANDBY, Health.BLIND))
-    assert step(past(scene, Routine.OVERFLOW, 10)) == ((Routine.OVERFLOW_FAILED, US) if closes else None)
+    assert step(past(scene, Routine.OVERFLOW, open_for)) == ((Routine.OVERFLOW_FAILED, US) if closes else None)
 
 
 def test_failed_overflow_is_closed_and_not_failed_over():
