@@ -54,6 +54,7 @@ HOURS = {
     "three jobs are stranded for a minute": (7802, 32),
     "a listener's session outlives a brief outage": (7802, 36),
     "re-runs are stranded again at the end": (7802, 64),
+    "a closed cluster without a controller becomes unreachable": (7802, 79),
     "a page would end before it is delivered": (7802, 89),
     "a cluster becomes unreachable while a switch is blocked": (7802, 102),
     "a second outage without a delayed job joins an open page": (7802, 107),
