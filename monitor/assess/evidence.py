@@ -3,7 +3,14 @@
 from dataclasses import replace
 
 from monitor.assess.blocked_jobs import blocked_since
-from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
+from monitor.assess.runner_facts import (
+    assigned_without_runners,
+    busy_runners,
+    idle_despite_jobs,
+    last_worked,
+    tally_of,
+    worked_at,
+)
 from monitor.assess.runner_losses import losses_of, lost_in_outage, offline_with_job, still_losing, surplus_runners
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import Backlog, Demand, Flow, FlowState
@@ -124,7 +131,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         oldest=max(waits, default=None),
         running=busy_runners(member),
         started_at=member.last_job_at,
-        worked_at=max(member.last_job_at or 0.0, (last_worked(member) or 0.0) if member.cluster.silent else 0.0),
+        worked_at=worked_at(member),
         ended=jobs.recent(view.now),
         jobs=jobs,
         listed=member.group_memory.begun,

@@ -70,6 +70,12 @@ def unknown_to_github(member: MemberView) -> Evidence | None:
     return member.github_fact(text, path=Path.SERVICE)
 
 
+def worked_at(member: MemberView) -> float:
+    """Return when the member last started a job, or 0.0. While its cluster is unreachable, its group's jobs count."""
+    in_group = last_worked(member) if member.cluster.silent else None
+    return max(member.last_job_at or 0.0, in_group or 0.0)
+
+
 def last_worked(member: MemberView) -> float | None:
     """Return when a job last started in the member's runner group.
 

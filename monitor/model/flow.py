@@ -338,7 +338,7 @@ class Flow:
         oldest: queue time of the oldest of them, in seconds.
         running: jobs that run.
         started_at: when a job was last seen to start.
-        worked_at: the same, or 0.0. While its cluster can't be read, the starts of its whole runner group count.
+        worked_at: the same, or 0.0. While its cluster is unreachable, the starts of its whole runner group count.
         ended: jobs that started or ended within the last ``window`` seconds.
         jobs: the underlying counts.
         listed: jobs that started according to GitHub's lists of runners and jobs, which miss some.

@@ -365,8 +365,9 @@ async def test_pool_that_stays_full_is_not_called_healthy_while_unlisted_jobs_ma
     rig = await settled(tmp_path, Setup.ONE_CLUSTER, NodesPart(spare=20))
     await rig.begin(run_of(1, lasts=HOUR))
     await rig.begin(run_of(40, UNLISTED, lasts=HOUR))
-    assert headline(await rig.run(8 * MINUTE)).title == "All healthy"
-    status = await rig.run(3 * MINUTE)
+    assert headline(await rig.run(4 * MINUTE)).title == "All healthy"
+    await rig.begin(fault("api_unreachable", lasts=30.0, cluster=HOME))
+    status = await rig.run(7 * MINUTE)
     assert (headline(status).title, status.records.incidents) == ("At the runner limit: linux; queue unknown", ())
     await rig.begin(run_of(2))
     [incident] = (await rig.run(2 * MINUTE)).records.incidents
