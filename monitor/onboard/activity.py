@@ -12,6 +12,7 @@ from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.github.budget import HOUR
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.run_jobs import with_smaller_pages
 from monitor.observe.github.runs_api import (
     RunPage,
     runs_path,
@@ -109,9 +110,10 @@ async def _runs(client: GitHubClient, repository: str, now: float, poll: float) 
 async def _jobs(client: GitHubClient, run: str) -> list[_Job]:
     """Return a run's jobs; none if it has been deleted meanwhile."""
     try:
-        return (await client.get(f"{run}/jobs", {"per_page": PER_PAGE}, shape=_Jobs)).data.jobs
+        reply = await with_smaller_pages(lambda size: client.get(f"{run}/jobs", {"per_page": size}, shape=_Jobs))
     except Unauthorised:
         return []
+    return reply.data.jobs
 
 
 def _changes(jobs: Sequence[_Job], poll: float) -> set[float]:

@@ -115,6 +115,8 @@ class GitHubClient:
         self._counters = Counters()
         self._counted_before = 0
         self.lists = ListMemory()
+        self.job_page_sizes: dict[str, int] = {}
+        """By path, the page size for the lists of jobs that GitHub fails to serve in full pages."""
         self._etags = ETags(HEADERS["accept"], rotating=access.app is not None)
         self.api_ends_at: float | None = None
         """When GitHub removes the API version that is used here, as far as it has announced that."""
@@ -244,7 +246,8 @@ class GitHubClient:
         Raises:
             MonitorError: as ``get``; ``Transient`` with cause UNREADABLE if the list ends early.
         """
-        url, query = path, {**(params or {}), "per_page": PER_PAGE}
+        url, query = path, {**(params or {})}
+        size = int(query.setdefault("per_page", PER_PAGE))
         found: dict[int, Item] = {}
         read, before = 0, None
         for page in range(1, MAX_PAGES + 1):
@@ -262,7 +265,7 @@ class GitHubClient:
             if reply.next_url:
                 url, query = reply.next_url, {}
                 continue
-            whole = read >= total if total is not None else reply.linked or len(items) < PER_PAGE
+            whole = read >= total if total is not None else reply.linked or len(items) < size
             if whole:
                 return tuple(found.values())
             if reply.linked or not items:

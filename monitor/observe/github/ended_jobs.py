@@ -11,7 +11,8 @@ from monitor.model.job_log import NAME_LENGTH, JobReport
 from monitor.model.ports import Clock
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.budget import HOUR, Meter
-from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.run_jobs import with_smaller_pages
 from monitor.observe.github.runs_api import is_copy, jobs_path
 from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.system.clock import by_our_clock
@@ -29,7 +30,7 @@ LEFT_TO_OTHERS: Final = 0.25
 USUAL_LIMIT: Final = 5000
 """The hourly limit that is assumed for a GHES without one."""
 
-MOST_PAGES: Final = 10
+MOST_JOBS: Final = 1000
 
 _REPOSITORY = re.compile(r"[\w-]+/(?!\.+$)[\w.-]+", re.ASCII)
 
@@ -90,14 +91,16 @@ class EndedJobs:
         repository, run_id = run
         if not _REPOSITORY.fullmatch(repository):
             raise Permanent(f"{repository!r} is not a repository name in OWNER/REPO format")
+        jobs = await with_smaller_pages(lambda size: self._jobs(jobs_path(repository, run_id), size))
+        return [report for job in jobs if (report := report_of(job, repository, self._client.skew))]
+
+    async def _jobs(self, path: str, size: int) -> list[WorkflowJobShape]:
         jobs: list[WorkflowJobShape] = []
-        for page in range(1, MOST_PAGES + 1):
+        for page in range(1, MOST_JOBS // size + 1):
             self._requests -= 1  # before the request, as GitHub counts errors too
-            params: dict[str, str | int] = {"filter": "all", "per_page": PER_PAGE, "page": page}
-            reply = await self._client.get(
-                jobs_path(repository, run_id), params, shape=_Page, meter=Meter(cached=False)
-            )
+            params: dict[str, str | int] = {"filter": "all", "per_page": size, "page": page}
+            reply = await self._client.get(path, params, shape=_Page, meter=Meter(cached=False))
             jobs += reply.data.jobs
             if not reply.data.jobs or len(jobs) >= reply.data.total_count:
                 break
-        return [report for job in jobs if (report := report_of(job, repository, self._client.skew))]
+        return jobs

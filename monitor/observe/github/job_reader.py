@@ -17,6 +17,7 @@ from monitor.model.job_place import Approval, JobReading, ListedRunner, RunAhead
 from monitor.model.ports import Clock
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.run_jobs import read_latest_jobs
 from monitor.observe.github.run_search import jobs_of
 from monitor.observe.github.runs_api import (
     JobEntry,
@@ -202,7 +203,7 @@ class JobReader:
         run_id, job_id = await self._ids(address)
         run = (await self._client.get(run_path(repository, run_id), shape=_Run)).data
         path = jobs_path(repository, run_id)
-        found = await self._client.pages(path, "jobs", {"filter": "latest"}, most=MOST_JOBS, shape=JobEntry)
+        found = await read_latest_jobs(self._client, path, most=MOST_JOBS)
         if job_id and job_id not in {job.id for job in found}:
             # The job of an earlier attempt is not among the newest ones.
             found = (*found, (await self._client.get(job_path(repository, job_id), shape=JobEntry)).data)

@@ -18,12 +18,12 @@ from monitor.model.flow import JobCounts, waited
 from monitor.model.github import JobRouting, QueuedJobs, folded
 from monitor.model.ports import Clock
 from monitor.model.signal import UnknownCause
-from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
+from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST, Meter
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
+from monitor.observe.github.run_jobs import read_latest_jobs
 from monitor.observe.github.runs_api import (
     JobEntry,
-    JobPage,
     RunPage,
     is_copy,
     runs_path,
@@ -334,7 +334,7 @@ class QueueReader:
         ``routing`` are left out. With ``outcomes``, the runs that have just ended are read too, if requests are left.
 
         Raises:
-            MonitorError: a part can't be read completely, or there has been no budget for too long.
+            MonitorError: a list of runs can't be read, no run's jobs can, or there has been no budget for too long.
         """
         self._routing = routing
         now, spare = self._clock.now(), self._spare.requests()
@@ -364,9 +364,10 @@ class QueueReader:
         still_queued = self._still_queued(lists, now)
         paths = (*slow, *self._chosen(lists, still_queued))[:most]
         changed = {path: at for one in lists for path, at in one.changed.items()}
-        waiting = {job.id: job for path, job in still_queued.items() if path not in paths}
+        read = await self._readable(paths)
+        waiting = {job.id: job for path, job in still_queued.items() if path not in read}
         held_jobs: list[int] = []
-        for path, jobs in zip(paths, await gather_all(map(self._jobs, paths)), strict=True):
+        for path, jobs in read.items():
             if len(self._asked) < _MOST_ASKED:
                 self._asked.update(folded(one.labels) for one in jobs)
             # In a held run, a job may have been queued without a change of the run.
@@ -404,9 +405,8 @@ class QueueReader:
 
     async def _count_outcome(self, run: str) -> None:
         """Count an ended run once for each scale set, because one bad commit can fail a whole matrix."""
-        try:
-            jobs = await self._jobs(run)
-        except MonitorError:
+        jobs = await self._jobs(run)
+        if isinstance(jobs, MonitorError):
             return  # it may have been deleted, and the queued jobs are known without it
         ends: dict[str, set[str | None]] = defaultdict(set)
         for job in jobs:
@@ -480,14 +480,23 @@ class QueueReader:
         }
         return _Runs(status, changed, total)
 
-    async def _jobs(self, run: str) -> tuple[JobEntry, ...]:
-        params: dict[str, str | int] = {"filter": "latest", "per_page": PER_PAGE}
-        page = await self._read(f"{run}/jobs", params, JobPage)
-        if len(page.jobs) >= page.total_count:
-            return tuple(page.jobs)
-        self._cost += page.total_count // PER_PAGE
-        async with self._client.in_bulk:
-            return await self._client.pages(f"{run}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
+    async def _readable(self, runs: Collection[str]) -> dict[str, tuple[JobEntry, ...]]:
+        """Return the jobs of the runs that can be read. If none can, nothing is known, and the error is raised."""
+        found = dict(zip(runs, await gather_all(map(self._jobs, runs)), strict=True))
+        errors = [jobs for jobs in found.values() if isinstance(jobs, MonitorError)]
+        if errors and len(errors) == len(found):
+            raise errors[0]
+        return {run: jobs for run, jobs in found.items() if not isinstance(jobs, MonitorError)}
+
+    async def _jobs(self, run: str) -> tuple[JobEntry, ...] | MonitorError:
+        meter = Meter()
+        try:
+            async with self._client.in_bulk:
+                return await read_latest_jobs(self._client, f"{run}/jobs", meter=meter)
+        except MonitorError as error:
+            return error
+        finally:
+            self._cost += meter.counted
 
     async def _read(self, path: str, params: dict[str, str | int], shape: type[T]) -> T:
         """Return one page, and count its request."""

@@ -16,6 +16,7 @@ from monitor.model.github import Job, Run
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.run_jobs import read_latest_jobs
 from monitor.observe.github.run_lineage import Tags, event_of, newer_run, read_tags
 from monitor.observe.github.runs_api import (
     JobEntry,
@@ -57,7 +58,7 @@ T = TypeVar("T")
 async def read_run(client: GitHubClient, run: Run, *, fresh: bool = True) -> RunJobs:
     """Return a run and its jobs, by default uncached. The jobs are read last, as a write may depend on them."""
     entry = (await client.get(run_path(*run), fresh=fresh, shape=RunEntry)).data
-    jobs = await client.pages(jobs_path(*run), "jobs", {"filter": "latest"}, shape=JobEntry, fresh=fresh)
+    jobs = await read_latest_jobs(client, jobs_path(*run), fresh=fresh)
     return _run_jobs(run[0], entry, jobs, client.skew)
 
 
@@ -219,7 +220,7 @@ async def _with_jobs(client: GitHubClient, run: Run, listing: _Listing | None) -
     listing = listing or _Listing({})
     async with client.in_bulk:
         entry = listing.runs.get(run[1]) or (await client.get(run_path(*run), shape=RunEntry)).data
-        jobs = await client.pages(jobs_path(*run), "jobs", {"filter": "latest"}, shape=JobEntry)
+        jobs = await read_latest_jobs(client, jobs_path(*run))
     others, tags = listing.runs.values(), listing.tags
     found = _run_jobs(run[0], entry, jobs, client.skew)
     return replace(found, event=event_of(entry, others, tags), newer=newer_run(entry, others, tags))
