@@ -15,11 +15,22 @@ import structlog
 
 from benchmarks.outages import spot
 from benchmarks.outages.cases import CASES
-from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, TRACE_FOLLOWED, VARIANTS, Cell, Result, busy_hours, play
+from benchmarks.outages.cell import (
+    COLUMNS,
+    ORACLE,
+    POLICIES,
+    TRACE_FOLLOWED,
+    TRACE_HOURS,
+    VARIANTS,
+    Cell,
+    Result,
+    drawn_hours,
+    play,
+)
 from benchmarks.tables import show
 
-SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": tuple(range(10))}
-"""By variant; for a trace, the ranks of its busiest hours. A cell takes about ten seconds of CPU."""
+SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": tuple(range(TRACE_HOURS))}
+"""By variant; for a trace, the positions in ``drawn_hours``. A cell takes about ten seconds of CPU."""
 
 TRACE_CASES = ("down", "pending", "listener")
 """The faults that take turns in the hours of a trace, unless cases are chosen."""
@@ -36,7 +47,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("outages", "Lists are separated by commas; the default is nearly everything.")
     for name, known in (("cases", {**CASES, spot.CASE: None}), ("columns", COLUMNS), ("variants", VARIANTS)):
         group.add_argument(f"--{name}", type=_among(known), metavar="LIST", help=", ".join(known))
-    group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three, or ten hours of a trace")
+    group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three, or 30 hours of a trace")
     group.add_argument("--trace", metavar="CSV", help=f"by default the first one in the folder ${TRACES}")
     group.add_argument("--processes", type=int, default=0, metavar="N", help="by default one for each core")
     group.add_argument("--explain", action="store_true", help="print what the daemon finds and decides, and when")
@@ -104,7 +115,7 @@ def _check(trace: str) -> None:
     if not trace:
         raise SystemExit(f"outages: the variant trace needs --trace or {TRACES}")
     try:
-        busy_hours(trace)
+        drawn_hours(trace)
     except ValueError as error:
         raise SystemExit(f"outages: {error}") from None
 

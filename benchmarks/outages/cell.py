@@ -2,11 +2,10 @@
 
 import asyncio
 import tempfile
-from bisect import bisect_left
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache
-from itertools import accumulate
 from pathlib import Path
 
 from support.e2e.parts import NoForecasts
@@ -18,6 +17,8 @@ from benchmarks.outages.results import RunResults
 from monitor.demo.scenario.pages import Pager
 from monitor.demo.scenario.schema import FleetPart
 from monitor.model.status import Status
+from monitor.onboard.setup.target import CANARY_WORKFLOW
+from monitor.sim.build import CANARY
 from monitor.sim.traffic import TrafficPart, read_trace
 from monitor.sim.waits import Waits
 
@@ -26,6 +27,9 @@ WARM_UP, DAEMON_AGE, HOUR = 900.0, 600.0, 3600.0
 
 TRACE_WARM_UP, TRACE_FOLLOWED = 2 * HOUR, 3 * HOUR
 """Real runs take an hour, so a trace begins earlier. Its runs are followed for this long after the fault."""
+
+TRACE_HOURS = 30
+WORKING_DAYS, WORKING_HOURS = range(5), range(8, 18)
 
 CANCEL_DELAY = 5.0
 """Seconds that GitHub takes to cancel a run."""
@@ -42,6 +46,9 @@ POLICIES |= {"all-repeatable": POLICIES["all"], "repeatable": POLICIES["tuned"]}
 
 REPEATABLE = frozenset({"all-repeatable", "repeatable"})
 """The columns in which the test workflow is listed in ``automation.repeatable_workflows``."""
+
+RECOMMENDED = REPEATABLE | {"all", "tuned"}
+"""The columns with the canary workflow that ``setup`` writes."""
 
 BOTH_OPEN = frozenset({NATIVE, "all-default", "all", "all-repeatable"})
 
@@ -102,30 +109,44 @@ class FastRig(ScenarioRig):
 
 
 @cache
-def busy_hours(trace: str) -> tuple[float, ...]:
-    """Return the starts of a trace's hours with the most jobs, busiest first; they do not overlap."""
-    runs = read_trace(Path(trace), POOL)
-    times, before = [run.created for run in runs], [0, *accumulate(run.own_jobs for run in runs)]
-    # An hour begins a minute before a run, so that the fault comes first.
-    starts = [at - 60.0 for at in times if at >= WARM_UP + 60.0]
-    starts.sort(key=lambda at: before[bisect_left(times, at)] - before[bisect_left(times, at + HOUR)])
-    chosen: list[float] = []
-    for at in starts:
-        if all(abs(at - other) >= HOUR + WARM_UP for other in chosen):
-            chosen.append(at)
-    return tuple(chosen)
+def drawn_hours(trace: str) -> tuple[float, ...]:
+    """Return when the fault begins in each of ``TRACE_HOURS`` hours of a trace, the busiest first.
+
+    All working hours in which a run is created are sorted by their number of jobs, and cut into equal parts. The
+    middle hour of each part is taken. A trace's time 0 is a Monday, 00:00.
+    """
+    jobs, first_run = Counter[int](), dict[int, float]()
+    for run in read_trace(Path(trace), POOL):
+        hour = int(run.created // HOUR)
+        if hour // 24 % 7 in WORKING_DAYS and hour % 24 in WORKING_HOURS:
+            jobs[hour] += run.own_jobs
+            first_run.setdefault(hour, run.created)
+    if not jobs:
+        raise ValueError(f"{trace}: no run is created in working hours")
+    ranked, parts = [hour for hour, _ in jobs.most_common()], min(TRACE_HOURS, len(jobs))
+    # A minute before a run, so that the fault comes first and the daemon has little time to prepare.
+    return tuple(first_run[ranked[int((part + 0.5) * len(ranked) / parts)]] - 60.0 for part in range(parts))
+
+
+def _config(column: str) -> dict[str, object]:
+    config: dict[str, object] = {}
+    if column in RECOMMENDED:
+        config["pools"] = {POOL: {"canary_workflow": f"{CANARY}/{CANARY_WORKFLOW}@main"}}
+    if column in REPEATABLE:
+        config["automation"] = {"repeatable_workflows": ["acme/*/ci.yml"]}
+    return config
 
 
 def _fleet(cell: Cell) -> FleetPart:
     case = CASES[cell.case]
     traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True, mix=case.mix)
     if cell.variant == "trace":
-        hours = busy_hours(cell.trace) or (WARM_UP,)
+        hours = drawn_hours(cell.trace)
         begin = hours[cell.seed % len(hours)] - TRACE_WARM_UP
         traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=max(begin, 0.0), after=max(-begin, 0.0))
     return FleetPart(
         policy=POLICIES.get(cell.column, {}),
-        config={"automation": {"repeatable_workflows": ["acme/*/ci.yml"]}} if cell.column in REPEATABLE else {},
+        config=_config(cell.column),
         traffic={POOL: traffic},
         nodes={HOME: NODES, AWAY: case.standby_nodes},
         limits={HOME: MAX_RUNNERS, AWAY: case.standby_runners},
@@ -222,6 +243,7 @@ class _Play:
         cancels = sum(request.path.endswith("cancel") for request in self._world.github.landed)
         reruns = sum("/rerun" in request.path for request in self._world.github.landed)
         self._line("runs", f"{cancels} cancelled, {reruns} re-run")
+        self._line("canaries", str(sum(request.path.endswith("/dispatches") for request in self._world.github.landed)))
 
     def _line(self, subject: str, state: str, detail: str = "") -> None:
         if self._told.get(subject) == state:

@@ -7,7 +7,7 @@ import pytest
 from support.paths import ROOT
 
 from benchmarks.outages.cases import CASES, Remedy
-from benchmarks.outages.cell import NATIVE, NOBODY, ORACLE, Cell, busy_hours, play
+from benchmarks.outages.cell import NATIVE, NOBODY, ORACLE, Cell, drawn_hours, play
 
 pytestmark = pytest.mark.full
 
@@ -51,14 +51,17 @@ def test_bad_options_are_refused(arguments, error):
     assert error in ended.stderr
 
 
-def test_busiest_hours_of_a_trace_come_first_and_do_not_overlap(tmp_path):
-    rows = [f"{at},1,60,{at},linux,success" for at in (5_000, 20_000, 20_100, 20_200, 40_000, 40_100)]
+def test_hours_are_drawn_evenly_from_all_working_hours_with_jobs(tmp_path):
+    working = [(day * 24 + hour) * 3600 for day in (0, 1, 2, 3, 4, 7, 8, 9, 10) for hour in range(8, 18)]
+    night, saturday = 3 * 3600, (5 * 24 + 12) * 3600
+    hours = enumerate([*working, night, saturday], 1)
+    rows = [f"{at + 600},1,60,{at},linux,success" for jobs, at in hours for _ in range(jobs)]
     (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows]))
-    assert busy_hours(str(tmp_path / "trace.csv")) == (19_940, 39_940, 4_940)
+    assert drawn_hours(str(tmp_path / "trace.csv")) == tuple(at + 540 for at in working[-2::-3])
 
 
 def test_trace_shows_when_runs_have_their_result_and_what_was_thrown_away(tmp_path):
-    rows = ["9000,1,600,1,linux,success"] * 2 + ["9000,1,900,1,windows,success"] + ["9120,1,9,2,linux,success"] * 2
+    rows = ["36000,1,600,1,linux,success"] * 2 + ["36000,1,900,1,windows,success"] + ["36120,1,9,2,linux,success"] * 2
     (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows]))
     native, oracle, daemon = (
         play(Cell("trace", "pending", column, 0, str(tmp_path / "trace.csv")))
