@@ -5,11 +5,13 @@ characters.
 """
 
 import atexit
+import base64
 import logging
 import os
 import re
 import sys
 import unicodedata
+from collections.abc import Callable
 from functools import lru_cache
 from typing import TextIO, cast
 
@@ -32,16 +34,49 @@ _HEAD_SHARE = 0.3
 
 _ANSI = re.compile(r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)?|\x1b[@-_]?")
 
-_SECRETS: tuple[tuple[re.Pattern[str], str], ...] = (
+# A name such as DB_PASSWORD, clientSecret or AWS_SECRET_ACCESS_KEY. In secretName and TOKEN_FILE the word is not the
+# last one, and their values are what an operator needs to see.
+_SECRET_NAME = (
+    r"(?:password|passwd|passphrase|[_.-]pass|[_.-]pwd|[_.-]pat|secret|token|credentials?|jitconfig"  # noqa: S105 - a pattern
+    r"|(?:api|access|account|private|secret)[_-]?key|_key(?:_base)?)(?:_?\d+)?"
+)
+_QUOTE = r"""(?:\\*["'])"""
+_VALUE = r"""(?:"(?:\\.|[^"\\])*"|\\+".*?\\+"|'[^']*'|\\*["']?[^\s"']+)"""
+_ASSIGNMENTS = (
+    rf"{_SECRET_NAME} ?= ?(?! )",
+    rf"{_SECRET_NAME}{_QUOTE}: ?",  # JSON
+    rf"{_SECRET_NAME}{_QUOTE}?,? ?{_QUOTE}?value{_QUOTE}?: ?",  # an entry of a container's env
+    # A colon also follows ordinary words, as in "failed to get token: 401".
+    r"(?:password|(?-i:[A-Z]_(?:TOKEN|SECRET|KEY|PASS))): ?",
+    r"--(?:password|token|jitconfig) ",
+)
+
+
+def _basic_credentials(match: re.Match[str]) -> str:
+    """Hide the word after "Basic" if it encodes ``user:password``; "Basic checks" is the name of a job."""
+    encoded = match[2]
+    decoded = base64.b64decode(encoded[: len(encoded) // 4 * 4]).decode("ascii", "replace")
+    return f"{match[1]}{_HIDDEN}" if ":" in decoded and decoded.isascii() and decoded.isprintable() else match[0]
+
+
+_SECRETS: tuple[tuple[re.Pattern[str], str | Callable[[re.Match[str]], str]], ...] = (
     (re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)"), _HIDDEN),
+    # A whole token is recognized anywhere, also after %3D. A truncated one must begin a word, unlike "highs_solver".
     # The token of an installation may contain a JSON web token: ghs_APPID_JWT.
-    (re.compile(r"(?:github_pat|gh[a-z])_[\w.-]*\w", re.ASCII), _HIDDEN),
-    # Any JSON web token, complete or truncated: the base64 of '{"' is eyJ.
-    (re.compile(r"eyJ[\w-]{4,}(?:\.[\w-]*)*", re.ASCII), _HIDDEN),
+    (re.compile(r"(?:(?:gh[pousr]|npm)_[A-Za-z0-9]{30}|ghs_\d+_eyJ|github_pat_\d\w)(?:[\w.-]*\w)?", re.ASCII), _HIDDEN),
+    (re.compile(r"(?<![A-Za-z0-9])gh[pousr]_(?=[a-z]*[A-Z0-9])[A-Za-z0-9]{12}\w*", re.ASCII), _HIDDEN),
+    # Any JSON web token, complete or truncated: the base64 of '{"' is eyJ. It is also in "surveyJobs".
+    (re.compile(r"(?:(?<![a-z])eyJ[\w-]{12,}|eyJ(?:hbGci|0eXAi|raWQi)[\w-]*)(?:\.[\w-]*)*", re.ASCII), _HIDDEN),
     (re.compile(r"k8s-aws-v1\.[\w-]+", re.ASCII), _HIDDEN),
     # GitHub's tokens had no prefix before 2021: 40 hexadecimal digits.
     (re.compile(r"\b[0-9a-f]{40}\b"), _HIDDEN),
-    (re.compile(r"\b(bearer|remoteauth|basic)\s+[^\s\"',;]+", re.IGNORECASE), rf"\1 {_HIDDEN}"),
+    (
+        re.compile(r"(authorization\W{1,6}(?:bearer|basic)\s+|\bremoteauth\s+)[^\s\"',;]+", re.IGNORECASE),
+        rf"\1{_HIDDEN}",
+    ),
+    # Without the header's name, "Bearer token tests" must stay: a credential is long, or has a digit.
+    (re.compile(r"\b(bearer\s+)(?=\S{20}|\S*\d)[\w.~+/=-]{8,}", re.IGNORECASE), rf"\1{_HIDDEN}"),
+    (re.compile(r"\b(basic\s+)([A-Za-z0-9+/]{4,})=*", re.IGNORECASE | re.ASCII), _basic_credentials),
     # A session's id is enough to end the session, so it is a secret too (ARC logs it at debug level).
     (re.compile(r"(session_?id\W{1,6}(?:3D)?)[0-9a-f][0-9a-f-]{7,}", re.IGNORECASE), rf"\1{_HIDDEN}"),
     (re.compile(r"(/sessions/)[0-9a-f-]{8,}", re.IGNORECASE), rf"\1{_HIDDEN}"),
@@ -50,11 +85,12 @@ _SECRETS: tuple[tuple[re.Pattern[str], str], ...] = (
         re.compile(r"([?&](?:access_?token|token|sig|signature|client_secret|code)=)[^&\s\"']+", re.IGNORECASE),
         rf"\1{_HIDDEN}",
     ),
+    (re.compile(rf"({'|'.join(_ASSIGNMENTS)})(?!{re.escape(_HIDDEN)}){_VALUE}", re.IGNORECASE), rf"\1{_HIDDEN}"),
 )
 
 
 def redact(text: str) -> str:
-    """Replace possible credentials by ``[redacted]``: tokens, JWTs, keys, session ids, URL passwords."""
+    """Replace possible credentials by ``[redacted]``: tokens, JWTs, keys, session ids and passwords."""
     for pattern, instead in _SECRETS:
         text = pattern.sub(instead, text)
     return text
@@ -84,6 +120,19 @@ def clean(text: str, limit: int = LIMIT) -> str:
     A long text loses its middle: an error chain names the failed operation at its start and the reason at its end.
     """
     return _clean_word(text, limit) if len(text) <= _WORD else _clean(text, limit)
+
+
+@lru_cache(maxsize=8192)
+def _plain_name(name: str) -> str:
+    return plain(name)
+
+
+def clean_name(name: str, limit: int = LIMIT) -> str:
+    """Return the name of an object, repository or file as one bounded line.
+
+    It is not redacted, because it is also a key: it is compared with other sources, and used in requests.
+    """
+    return _plain_name(name) if len(name) <= limit else shorten(plain(name[:_LONGEST]), limit)
 
 
 def _clean(text: str, limit: int) -> str:

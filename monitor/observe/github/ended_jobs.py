@@ -16,7 +16,7 @@ from monitor.observe.github.run_jobs import with_smaller_pages
 from monitor.observe.github.runs_api import is_copy, jobs_path
 from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.system.clock import by_our_clock
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 EARNED, SAVED = 0.09, 0.008
 """Fractions of the hourly limit that are earned in an hour, and that can be saved.
@@ -48,7 +48,7 @@ def report_of(
         return None
     ended = job.completed_at if job.status == "completed" else None
     return JobReport(
-        runner=clean(job.runner_name),
+        runner=clean_name(job.runner_name),
         repository=repository,
         run_id=job.run_id or 0,
         attempt=job.run_attempt or 0,

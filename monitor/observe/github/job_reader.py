@@ -35,7 +35,7 @@ from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerSh
 from monitor.observe.github.workflow_jobs import FOLDER
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 ALIKE = 3
 """Runs per search whose jobs show where similar jobs ran, and how long they were queued."""
@@ -267,7 +267,7 @@ class JobReader:
         paths = dict.fromkeys((self._url.path, repository_path(job.repository)))
         lists = await gather_all(self._list_runners(f"{path}/actions/runners") for path in paths)
         matching = tuple(
-            ListedRunner(clean(runner.name), runner.status == "online", runner.busy)
+            ListedRunner(clean_name(runner.name), runner.status == "online", runner.busy)
             for runners, _ in lists
             for runner in runners
             if wanted and wanted <= folded(label.name for label in runner.labels)

@@ -13,7 +13,7 @@ from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.workflow_expressions import START
 from monitor.observe.github.workflow_files import UNNAMED, Files, read_file
 from monitor.observe.github.workflow_jobs import FOLDER, Definition, File, definitions
-from monitor.system.log import clean
+from monitor.system.log import clean_name
 
 MOST_FILES = 8
 """Most called workflow files that are read for one job or run."""
@@ -84,7 +84,7 @@ class _Jobs:
         groups = {group for definition in possible for group in definition.groups}
         group = groups.pop() if len(groups) == 1 else None
         return RunsOn(
-            group=group and clean(group),
+            group=group and clean_name(group),
             computed=any(definition.varies for definition in possible),
             variables=frozenset.intersection(*(definition.variables for definition in possible)),
         )

@@ -27,7 +27,7 @@ from monitor.observe.github.workflow_jobs import (
     triggers,
 )
 from monitor.system.concurrency import gather_all
-from monitor.system.log import clean
+from monitor.system.log import clean_name
 
 MOST_FILES = 500
 """Most files that one search of repositories reads. Each takes one request."""
@@ -132,7 +132,7 @@ def requested(text: str, file: File = UNNAMED, called: Mapping[File, str] | None
         groups=frozenset(group.casefold() for job in jobs for group in job.groups if group),
         labels=frozenset(label.casefold() for job in jobs for label in job.labels),
         defined_in=dict(defined_in),
-        unresolved=tuple(UnresolvedJob(clean(str(file)), unknown) for unknown in sources.values()),
+        unresolved=tuple(UnresolvedJob(clean_name(str(file)), unknown) for unknown in sources.values()),
         repeatable="pull_request" in triggers(text)
         and cancels_older_runs(text)
         and all(job.deploys is False for job in jobs),
@@ -159,7 +159,7 @@ async def read_requests(client: GitHubClient, repositories: Sequence[str]) -> Wo
         for by_name, names in ((groups, request.groups), (labels, request.labels)):
             for name in names:
                 # The name may be written in the caller's inputs or in the called file.
-                places = (clean(str(place)) for place in dict.fromkeys((file, *request.defined_in[name])))
+                places = (clean_name(str(place)) for place in dict.fromkeys((file, *request.defined_in[name])))
                 by_name[name] = tuple(dict.fromkeys((*by_name[name], *places)))
     return WorkflowRequests(
         groups=dict(groups),
@@ -167,9 +167,9 @@ async def read_requests(client: GitHubClient, repositories: Sequence[str]) -> Wo
         read=tuple(name for name in listed if name not in errors),
         unread=tuple(refused),
         failed=tuple(name for name in errors if name not in refused),
-        unread_files=tuple(clean(str(file)) for file in files if file not in trees),
+        unread_files=tuple(clean_name(str(file)) for file in files if file not in trees),
         unresolved=tuple(job for request in found.values() for job in request.unresolved),
-        repeatable=tuple(clean(str(file)) for file, request in found.items() if request.repeatable),
+        repeatable=tuple(clean_name(str(file)) for file, request in found.items() if request.repeatable),
     )
 
 

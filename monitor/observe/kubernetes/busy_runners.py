@@ -14,7 +14,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
-from monitor.system.log import clean
+from monitor.system.log import clean_name
 
 _Entry = tuple[tuple[str, str], Run] | None
 
@@ -23,8 +23,8 @@ def _entry(source: api_types.EphemeralRunner, _: float) -> _Entry:
     status, metadata = source.status or api_types.EphemeralRunnerStatus(), source.metadata
     if status.done or not status.job_repository_name or not status.workflow_run_id:
         return None
-    scale_set = clean(metadata.namespace), clean(metadata.label(decode.SCALE_SET_LABEL))
-    return scale_set, (clean(status.job_repository_name), status.workflow_run_id)
+    scale_set = clean_name(metadata.namespace), clean_name(metadata.label(decode.SCALE_SET_LABEL))
+    return scale_set, (clean_name(status.job_repository_name), status.workflow_run_id)
 
 
 _QUERY = Query("runs", list_reader.RUNNERS, decode.decoder(api_types.EphemeralRunner, _entry), {}, PAGE, MOST_PAGES)

@@ -22,7 +22,7 @@ from monitor.model.kubernetes import (
 from monitor.observe.kubernetes import api_types
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.listener_log import read_termination
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 T = TypeVar("T")
 W = TypeVar("W", bound=api_types.Wire)
@@ -188,9 +188,9 @@ def _scale_set(source: api_types.AutoscalingRunnerSet, _: float) -> ScaleSet:
         namespace=same(metadata.namespace),
         created_at=created(metadata),
         scale_set_id=_scale_set_id(metadata.annotation(_SCALE_SET_ID)),
-        scale_set_name=clean(spec.runner_scale_set_name or metadata.name),
-        runner_group=clean(spec.runner_group or ""),
-        registered_group=clean(metadata.annotation(_GROUP_ANNOTATION)),
+        scale_set_name=clean_name(spec.runner_scale_set_name or metadata.name),
+        runner_group=clean_name(spec.runner_group or ""),
+        registered_group=clean_name(metadata.annotation(_GROUP_ANNOTATION)),
         config_url=same(spec.github_config_url or ""),
         phase=clean(status.phase or status.state or ""),
         version=same(metadata.label(_VERSION_LABEL)),

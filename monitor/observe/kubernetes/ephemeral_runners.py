@@ -13,7 +13,7 @@ from monitor.model.github import Run
 from monitor.model.job_log import NAME_LENGTH
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import Wire, epoch
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 _FOLDER = "/.github/workflows/"
 
@@ -63,11 +63,11 @@ class EphemeralRunner(NamedTuple):
 
 def _ephemeral_runner(source: _EphemeralRunner, _: float) -> EphemeralRunner:
     metadata, status = source.metadata, source.status or _Status()
-    repository = intern(clean(status.job_repository_name or ""))
+    repository = intern(clean_name(status.job_repository_name or ""))
     patches = (entry for entry in metadata.managed_fields or () if b'"f:workflowRunId"' in bytes(entry.fields_v1))
     return EphemeralRunner(
         namespace=intern(metadata.namespace),
-        name=clean(metadata.name),
+        name=clean_name(metadata.name),
         scale_set=intern(metadata.label(decode.SCALE_SET_LABEL)),
         version=metadata.resource_version,
         created_at=decode.created(metadata),
@@ -88,7 +88,7 @@ def workflow_name(ref: str, repository: str) -> str:
     """
     path = ref.partition("@")[0]
     own = path.casefold().startswith(f"{repository.casefold()}/")
-    return intern(clean(path[len(repository) if own else 0 :].replace(_FOLDER, "/").lstrip("/"), NAME_LENGTH))
+    return intern(clean_name(path[len(repository) if own else 0 :].replace(_FOLDER, "/").lstrip("/"), NAME_LENGTH))
 
 
 EPHEMERAL_RUNNERS = decode.decoder(_EphemeralRunner, _ephemeral_runner)

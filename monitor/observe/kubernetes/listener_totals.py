@@ -123,5 +123,5 @@ def _number(name: bytes, text: bytes, *, signed: bool = False) -> float:
 
 
 def _shown(name: bytes) -> str:
-    """Return a metric's name without ``gha_``, which redaction mistakes for the start of a token."""
+    """Return a metric's name without ``gha_``, which all of them share."""
     return name.decode().removeprefix("gha_")

@@ -16,7 +16,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
-from monitor.system.log import clean
+from monitor.system.log import clean_name
 
 PART = "runner_jobs"
 
@@ -33,7 +33,7 @@ class _Runner:
 
 def _runner(source: api_types.EphemeralRunner, _: float) -> _Runner:
     status = source.status or api_types.EphemeralRunnerStatus()
-    return _Runner(clean(source.metadata.name), decode.created(source.metadata), status.has_job)
+    return _Runner(clean_name(source.metadata.name), decode.created(source.metadata), status.has_job)
 
 
 RUNNERS = decode.decoder(api_types.EphemeralRunner, _runner)

@@ -13,7 +13,7 @@ from monitor.model.losses import DEAD_CONTAINER, DEAD_NODE, LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.runners import Runner, pending_pod
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 INTERRUPTED_WITHIN = 60.0
 """Seconds after an eviction in which a runner that exits with 0 may have been interrupted.
@@ -93,7 +93,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     silent_node = cause is LossCause.NODE_GONE and decode.node_lost(status)
     clean_exit = exit_state is not None and exit_state.exit_code == 0
     ran = state.running or exit_state
-    node = clean((source.spec.node_name if source.spec else None) or "")
+    node = clean_name((source.spec.node_name if source.spec else None) or "")
     silent = state.running is not None and decode.node_lost(status)
     silent_since = _since(status, "Ready", "False") if silent else None
     stays = status.phase == "Running" and metadata.deletion_timestamp is None and state.running is None
@@ -103,7 +103,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     stopped_at = silent_since or crashed_at
     return RunnerPod(
         namespace=intern(metadata.namespace),
-        name=clean(metadata.name),
+        name=clean_name(metadata.name),
         scale_set=intern(metadata.label(decode.SCALE_SET_LABEL)),
         version=metadata.resource_version,
         started=state.running is not None or exit_state is not None or status.phase == "Failed",

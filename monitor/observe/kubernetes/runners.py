@@ -29,7 +29,7 @@ from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
-from monitor.system.log import clean
+from monitor.system.log import clean, clean_name
 
 PART = "runner_troubles"
 
@@ -99,7 +99,7 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
     if source.metadata.deletion_timestamp is not None:
         phase = "Succeeded"  # ARC has replaced it, but keeps it until GitHub has ended its job
     made = Runner(
-        name=clean(source.metadata.name),
+        name=clean_name(source.metadata.name),
         created_at=created_at,
         phase=phase,
         reason=clean(status.reason or "", 80),
@@ -125,7 +125,7 @@ def pending_pod(source: api_types.Pod, _: float) -> Runner:
     """Return a pod that does not run, with the reason."""
     status = source.status or api_types.PodStatus()
     reason, message = _why_pending(status)
-    return Runner(clean(source.metadata.name), decode.created(source.metadata), "Pending", reason, message)
+    return Runner(clean_name(source.metadata.name), decode.created(source.metadata), "Pending", reason, message)
 
 
 def _why_pending(status: api_types.PodStatus) -> tuple[str, str]:
@@ -156,7 +156,9 @@ def _container_start(source: api_types.Pod, _: float) -> tuple[str, float | None
     """Return a pod's name, and when its runner container started."""
     containers = (source.status.container_statuses if source.status else None) or ()
     state = next((container.state for container in containers if container.name == RUNNER_CONTAINER), None)
-    return clean(source.metadata.name), api_types.epoch(state.running.started_at) if state and state.running else None
+    return clean_name(source.metadata.name), api_types.epoch(
+        state.running.started_at
+    ) if state and state.running else None
 
 
 _CONTAINER_STARTS = decode.decoder(api_types.Pod, _container_start)
