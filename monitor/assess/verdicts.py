@@ -18,6 +18,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
 from monitor.assess.response import Response
+from monitor.assess.runner_facts import serves
 from monitor.assess.view import ClusterView, GitHubView, MemberView, View
 from monitor.model.fleet import Policy
 from monitor.model.service import Service
@@ -162,6 +163,19 @@ def worst(findings: Collection[Finding]) -> Health:
     return found
 
 
+def has_no_working_member(view: View, members: Collection[MemberView]) -> bool:
+    """Return whether one of a pool's members has failed, and none is known to work."""
+    healths = [worst(view.of(member)) for member in members]
+    return Health.FAILED in healths and not any(map(_may_work, members, healths))
+
+
+def _may_work(member: MemberView, health: Health) -> bool:
+    """Return whether a member works, as far as is known; GitHub shows it where the cluster can't be read."""
+    return health not in {Health.FAILED, Health.BLIND} or (
+        health is Health.BLIND and not member.spread and serves(member)
+    )
+
+
 class Judge:
     """Computes the verdicts of one cycle and the tracks behind them."""
 
@@ -284,6 +298,7 @@ class Judge:
         members = self._view.pools.get(name, ())
         subject = Subject(SubjectKind.POOL, name)
         found = self._found(subject)
+        seen = _reading(found, known=any(member.readable for member in members))
         self._judge(
             subject,
             found,
@@ -291,7 +306,8 @@ class Judge:
             self._limits_of(name),
             (),
             tuple(dict.fromkeys(one for member in members for one in _unknown(member))),
-            _reading(found, known=any(member.readable for member in members)),
+            # A pool in one cluster has no finding of its own for this, as that would be a second alert.
+            Health.FAILED if has_no_working_member(self._view, members) else seen,
         )
 
     def _member(self, member: MemberView) -> None:
