@@ -41,7 +41,7 @@ def check(
     everything: Annotated[bool, typer.Option("--all", help="Also show the checks that passed.")] = False,
     send_test: Annotated[
         bool,
-        typer.Option("--send-test", help="Instead, send a test message to every receiver. It doesn't page."),
+        typer.Option("--send-test", help="Instead, send a test message to every receiver."),
     ] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:

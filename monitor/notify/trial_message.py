@@ -1,11 +1,12 @@
-"""Send a message to each receiver that shows whether it works, without paging.
+"""Send a message to each receiver that shows whether it works, in the form that is least likely to page.
 
 PagerDuty gets a change event, for which it never notifies
 (https://developer.pagerduty.com/docs/events-api-v2/send-change-events). A webhook may lead to a pager, so it gets an
 alert that is already resolved. Alertmanager would not pass that on, so it gets an alert of the lowest severity.
+Its routes decide where that goes.
 """
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import partial
 from urllib.parse import urlencode
@@ -25,16 +26,23 @@ from monitor.model.settings import (
 from monitor.model.text import listed
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert, AlertUpdate, rfc3339
+from monitor.notify.alertmanager_routes import routing_of
 from monitor.notify.delivery import OpenHttp, authorization, judge, secret
 from monitor.notify.receivers import ALERTS_PATH, Webhook, alertmanager_payload
 from monitor.notify.slack import Slack
+from monitor.records.alert_names import INCIDENT, alert_of_finding
 
 NAME = "ArcMonitorTest"
+STATUS_PATH = "/api/v2/status"
 CHANGES_PATH = "/v2/change/enqueue"
 
 _SUMMARY = "Test message from arc-monitor"
 _DESCRIPTION = "An operator ran arc-monitor check --send-test. No action needed."
 _SLACK_TEXT = f":information_source: *{_SUMMARY}*\n{_DESCRIPTION}"
+
+
+class NotRoutedError(Permanent):
+    """Alertmanager accepts alerts, but would pass some of them to no integration."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +77,17 @@ def trial_messages(settings: Settings, http: OpenHttp, now: float) -> Iterator[T
         send = partial(_to_webhook, notify.webhook, access.page_url, http, alert)
         yield TrialMessage("webhook", "notify.webhook", send)
     for url in access.urls:
-        yield TrialMessage(f"Alertmanager {url}", "alertmanager", partial(_to_alertmanager, access, url, http, alert))
+        send = partial(_to_alertmanager, access, url, http, alert, _usual_labels(settings))
+        yield TrialMessage(f"Alertmanager {url}", "alertmanager", send)
+
+
+def _usual_labels(settings: Settings) -> dict[str, str]:
+    """Return the labels of an alert about an outage of the first scale set, without its severity."""
+    access, members = settings.alertmanager, settings.fleet.members
+    if access.incidents:
+        return {**access.labels, "alertname": INCIDENT, "incident": "test"}
+    place = {"pool": members[0].pool, "cluster": members[0].cluster} if members else {}
+    return {**access.labels, "alertname": alert_of_finding("RunnersPending"), **place}
 
 
 async def _to_slack_webhook(access: SlackAccess, http: OpenHttp) -> str:
@@ -126,7 +144,9 @@ class _Routed(msgspec.Struct):
     status: _State
 
 
-async def _to_alertmanager(access: AlertmanagerAccess, url: str, http: OpenHttp, alert: Alert) -> str:
+async def _to_alertmanager(
+    access: AlertmanagerAccess, url: str, http: OpenHttp, alert: Alert, usual: Mapping[str, str]
+) -> str:
     headers = authorization(access.token_file, access.basic_auth)
     payload = alertmanager_payload(AlertUpdate(alert, alert.since), access.page_url)
     query = urlencode({"filter": f'alertname="{NAME}"'})
@@ -134,10 +154,26 @@ async def _to_alertmanager(access: AlertmanagerAccess, url: str, http: OpenHttp,
     try:
         judge(url, await client.request("POST", ALERTS_PATH, headers=headers, json=[payload]))
         answer = await client.request("GET", f"{ALERTS_PATH}?{query}", headers=headers, json=None)
+        status = await client.request("GET", STATUS_PATH, headers=headers, json=None)
     finally:
         await client.close()
+    result = _fate_of_test_alert(answer.body)
     try:
-        routed = msgspec.json.decode(answer.body, type=list[_Routed])
+        routing = routing_of(status.body)
+        severities = (Severity.PAGE, Severity.TICKET)
+        dropped = [f"{severity}s" for severity in severities if not routing.delivers({**usual, "severity": severity})]
+    except ValueError:
+        return f"{result}; the routes for pages and tickets could not be checked"
+    if dropped:
+        raise NotRoutedError(
+            f"{listed(dropped)} such as {usual['alertname']} would be dropped: their receiver has no integration"
+        )
+    return result
+
+
+def _fate_of_test_alert(listed_alerts: bytes) -> str:
+    try:
+        routed = msgspec.json.decode(listed_alerts, type=list[_Routed])
     except msgspec.DecodeError:
         routed = []  # the credentials may allow only pushing
     if not routed:

@@ -5,7 +5,7 @@ import asyncio
 from monitor.model.errors import MonitorError
 from monitor.model.settings import Settings
 from monitor.notify.delivery import OpenHttp
-from monitor.notify.trial_message import TrialMessage, trial_messages
+from monitor.notify.trial_message import NotRoutedError, TrialMessage, trial_messages
 from monitor.onboard.check.results import Area, Row
 
 _AREA = Area("test message")
@@ -21,5 +21,7 @@ async def send_test_messages(settings: Settings, http: OpenHttp, now: float) -> 
 async def _sent(message: TrialMessage) -> Row:
     try:
         return _AREA.passed(message.receiver, await message.send())
+    except NotRoutedError as error:
+        return _AREA.warned(message.receiver, str(error), 'add a route for alertname=~"ArcMonitor.*" to Alertmanager')
     except MonitorError as error:
         return _AREA.failed(message.receiver, str(error), f"check the receiver, and {message.key} in the configuration")

@@ -1,4 +1,4 @@
-"""``check --send-test`` reaches every receiver, reports on each, and pages nobody."""
+"""``check --send-test`` reaches every receiver and reports on each."""
 
 import json
 from types import SimpleNamespace
@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from support.alerting.receivers import NOW, Peer
 
+from monitor.model.fleet import Fleet
 from monitor.model.settings import (
     AlertmanagerAccess,
     NotifySettings,
@@ -42,7 +43,9 @@ async def send(folder, peers):
         PagerDutyAccess(key, URLS["PagerDuty"]),
         WebhookAccess(URLS["webhook"], severity=Severity.PAGE),
     )
-    settings = SimpleNamespace(alertmanager=AlertmanagerAccess(urls=("https://alertmanager.example",)), notify=notify)
+    settings = SimpleNamespace(
+        alertmanager=AlertmanagerAccess(urls=("https://alertmanager.example",)), notify=notify, fleet=Fleet({}, {}, ())
+    )
     return {row.check: row for row in await send_test_messages(settings, lambda url, _: peers[url], NOW)}
 
 
