@@ -349,7 +349,7 @@ class Cycle:
             self._ends = ends
         self._last_day = with_present(self._last_day, self._fleet, situation.pools, assessment)
         running = tuple(intent for intent in situation.intents if intent.running)
-        self._sentences = first_sentences(assessment.findings, self._sentences)
+        self._sentences = first_sentences(assessment.findings, self._sentences, snapshot, self._memory)
         return Status(
             at=assessment.at,
             version=__version__,

@@ -33,7 +33,8 @@ FINDING = gauge(
 )
 TEXT = gauge(
     "finding_text",
-    "1 for each active finding. Labels hold its summary, its original description and its runbook name.",
+    "1 for each active finding. Labels hold its summary, its original description and its runbook name. "
+    "Quoted log text is left out.",
     "code",
     "kind",
     "subject",

@@ -195,7 +195,7 @@ class Status:
         leased_at: when the lease was last renewed, or seen to be held by another process; None if it was never read.
         recorded: None if recording is off.
         grafana_url: the Grafana that has our dashboards; empty where none is configured.
-        sentences: each finding's sentence when it was first raised, by code and subject.
+        sentences: each finding's sentence when it was first raised, without quoted log text, by code and subject.
         last_day: by pool, its availability in the last 24 hours, oldest first.
         takeovers: by pool, what happens if its active region fails now; without pools whose region has failed
             or that are switching, and without those that are unknown yet.

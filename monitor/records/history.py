@@ -8,6 +8,8 @@ from typing import TypeVar
 
 import msgspec
 
+from monitor.assess import Memory
+from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
 from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
 from monitor.model.member_name import member_name, pool_of
@@ -15,6 +17,7 @@ from monitor.model.status import Availability, Status, Stretch, SwitchEnd, Switc
 from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
 from monitor.records.alert_names import finding_title, title_of
+from monitor.records.log_quotes import without_log_quotes
 from monitor.records.wording import health_name
 
 
@@ -50,11 +53,14 @@ def _replaces(end: SwitchEnd, last: SwitchEnd) -> bool:
 
 
 def first_sentences(
-    findings: Iterable[Finding], before: Mapping[tuple[str, Subject], str]
+    findings: Iterable[Finding], before: Mapping[tuple[str, Subject], str], snapshot: Snapshot, memory: Memory
 ) -> dict[tuple[str, Subject], str]:
-    """Return the sentence that each finding had at first; later ones have other numbers."""
-    known = ((one, (one.code, one.subject)) for one in findings)
-    return {key: before.get(key, one.sentence) for one, key in known}
+    """Return the sentence that each finding had at first, without quoted log text; later ones have other numbers."""
+    current = {(finding.code, finding.subject): finding.sentence for finding in findings}
+    kept = {key: before[key] for key in current if key in before}
+    if new := [key for key in current if key not in before]:
+        kept.update(zip(new, without_log_quotes([current[key] for key in new], snapshot, memory), strict=True))
+    return kept
 
 
 @dataclass(frozen=True, slots=True)
