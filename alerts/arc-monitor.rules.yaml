@@ -12,7 +12,8 @@
 # Names and labels match the alerts that arc-monitor pushes directly, so Alertmanager deduplicates them.
 #
 # Every rule keeps the optional label `installation`, which separates several installations in one Prometheus.
-# The label `job` doesn't: replicas on two hosts or in two clusters are often scraped as two jobs.
+# Two Prometheus jobs may be two installations, or replicas of one. ArcMonitorDown and ArcMonitorNoLeader tell them
+# apart by the store that they use.
 groups:
   # Series shared by several alerts and panels. They use the leader's values. Without a leader they use all replicas
   # that have reliable data, or all replicas if none has.
@@ -66,7 +67,8 @@ groups:
           runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
           dashboard: /d/arc-monitor-daemon
       # One of several installations counts as down for a day after its metrics disappear. They must have run side by
-      # side for some minutes, so that renaming the only one doesn't page.
+      # side for some minutes, so that renaming the only one doesn't page. The same goes for a single job, unless a
+      # replica in another job works on its store.
       - alert: ArcMonitorDown
         expr: >-
           time() - max by (installation) (arc_monitor_cycle_timestamp_seconds) > 120
@@ -74,6 +76,13 @@ groups:
           unless on (installation) arc_monitor_build_info
           and on () count_over_time((count(count by (installation) (arc_monitor_build_info)) > 1)[1d:1m]) > 6)
           or on () absent(arc_monitor_build_info)
+          or on (installation) ((time() - max by (installation, job) (arc_monitor_cycle_timestamp_seconds) > 120
+          or (max by (installation, job) (max_over_time(arc_monitor_build_info[1d]))
+          unless on (installation, job) arc_monitor_build_info
+          and on () count_over_time((count(count by (installation, job) (arc_monitor_build_info)) > 1)[1d:1m]) > 6))
+          unless on (installation, job) (max_over_time(arc_monitor_store_info[1d])
+          and on (installation, store) (arc_monitor_store_info
+          unless on (installation, job, instance) time() - arc_monitor_cycle_timestamp_seconds > 120)))
         for: 2m
         labels:
           severity: page
@@ -84,7 +93,11 @@ groups:
           runbook_url: http://localhost:9630/docs/runbooks/down.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNoLeader
-        expr: max by (installation) (arc_monitor_leader) == 0
+        expr: >-
+          max by (installation) (arc_monitor_leader) == 0
+          or on (installation) (max by (installation, job) (arc_monitor_leader) == 0
+          unless on (installation, job) (max_over_time(arc_monitor_store_info[1d])
+          and on (installation, store) (arc_monitor_store_info and on (installation, job, instance) arc_monitor_leader == 1)))
         for: 3m
         labels:
           severity: page

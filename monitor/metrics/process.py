@@ -6,6 +6,9 @@ from monitor.metrics.exposition import Samples, counter, gauge
 from monitor.model.status import Status
 
 BUILD_INFO = gauge("build_info", "Always 1. Labels hold the arc-monitor and Python versions.", "version", "python")
+STORE_INFO = gauge(
+    "store_info", "Always 1. The store label is a random ID that all replicas of an installation share.", "store"
+)
 LEADER = gauge("leader", "Whether this replica is the leader (1) or not (0).")
 LEASED = gauge(
     "lease_last_success_timestamp_seconds",
@@ -81,6 +84,8 @@ def samples(status: Status) -> Samples:
     """Return the samples of the daemon."""
     observer = status.snapshot.observer
     yield BUILD_INFO(status.version, platform.python_version(), value=1)
+    if status.records.store_id:
+        yield STORE_INFO(status.records.store_id, value=1)
     yield LEADER(value=status.leader)
     if status.leased_at is not None:
         yield LEASED(value=status.leased_at)

@@ -330,6 +330,7 @@ class Chore:
     Attributes:
         subjects: names of the pools, clusters or members (``pool@cluster``) that have it.
         detail: what was seen for the first subject; ``next_step`` is for that one too.
+        muted: the subjects whose ticket is muted, each with the end and the reason.
     """
 
     code: str
@@ -339,6 +340,7 @@ class Chore:
     detail: str
     next_step: str
     since: float
+    muted: tuple[tuple[str, str], ...] = ()
 
 
 class UnfinishedJob(NamedTuple):
@@ -436,6 +438,7 @@ class Records:
         jobs: by pool.
         slot_at: the start of the slot that is not stored yet; ``slot`` has its samples by pool.
         totals: by pool, the finished slots since this process started.
+        store_id: the same for all replicas that share a store; empty until it has been read.
     """
 
     incidents: tuple[JobIncident, ...] = ()
@@ -445,6 +448,7 @@ class Records:
     slot_at: int = 0
     slot: Mapping[str, Sample] = field(default_factory=dict)
     totals: Mapping[str, Sample] = field(default_factory=dict)
+    store_id: str = ""
 
     def of(self, pool: str) -> PoolJobs:
         """Return the record of a pool's jobs."""

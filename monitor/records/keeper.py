@@ -29,6 +29,7 @@ from monitor.records.checklist import UNTESTED, Checklist
 from monitor.records.incidents import IncidentTracker
 from monitor.records.jobs import record_jobs
 from monitor.records.sampling import CycleSamples, Sampler
+from monitor.records.store_id import store_id
 from monitor.records.trends import objective_since, with_sample
 from monitor.records.usage import runners_of
 
@@ -71,6 +72,7 @@ class Keeper:
         self._trends: Mapping[str, Trend] = {}
         self._unsaved = deque[Slot](maxlen=MOST_UNSAVED)
         self._has_trends = False
+        self._store_id = ""
         self._read_at: float | None = None
         self._followed = False
         self._saved: tuple[JobIncident, ...] = ()
@@ -98,7 +100,16 @@ class Keeper:
             # Each write delays the next cycle, so a slow store gets only finished slots.
             await self._write(status.at, open_slot=not status.snapshot.observer.store_seconds)
         since = status.at if self._since is None else self._since
-        return Records(incidents, checklist, self._jobs, self._trends, int(since), self._slot, self._totals)
+        return Records(
+            incidents,
+            checklist,
+            self._jobs,
+            self._trends,
+            int(since),
+            self._slot,
+            self._totals,
+            store_id=self._store_id,
+        )
 
     async def flush(self) -> None:
         """Write the unfinished slot and the incidents; for the leader before it stops."""
@@ -162,7 +173,8 @@ class Keeper:
         """Read what other processes have stored: once, except that a follower rereads the incidents."""
         now = status.at
         stale = self._read_at is None or (now - self._read_at >= FOLLOW_EVERY if status.follows else self._followed)
-        if now < self._retry_at or (self._has_trends and not stale):
+        lacks_id = status.leader and not self._store_id
+        if now < self._retry_at or (self._has_trends and not stale and not lacks_id):
             return
         try:
             if stale:
@@ -174,6 +186,7 @@ class Keeper:
                 self._read_at, self._followed = now, status.follows
             if not self._has_trends:
                 self._trends, self._has_trends = await self._read_trends(now), True
+            self._store_id = self._store_id or await store_id(self._store, leader=status.leader)
         except MonitorError as error:
             self._failed("failed to read history", error, now)
 

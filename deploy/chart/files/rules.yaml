@@ -30,7 +30,7 @@ groups:
       runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
       dashboard: /d/arc-monitor-daemon
   - alert: ArcMonitorDown
-    expr: time() - max by (installation) (arc_monitor_cycle_timestamp_seconds) > 120 or (max by (installation) (max_over_time(arc_monitor_build_info[1d])) unless on (installation) arc_monitor_build_info and on () count_over_time((count(count by (installation) (arc_monitor_build_info)) > 1)[1d:1m]) > 6) or on () absent(arc_monitor_build_info)
+    expr: time() - max by (installation) (arc_monitor_cycle_timestamp_seconds) > 120 or (max by (installation) (max_over_time(arc_monitor_build_info[1d])) unless on (installation) arc_monitor_build_info and on () count_over_time((count(count by (installation) (arc_monitor_build_info)) > 1)[1d:1m]) > 6) or on () absent(arc_monitor_build_info) or on (installation) ((time() - max by (installation, job) (arc_monitor_cycle_timestamp_seconds) > 120 or (max by (installation, job) (max_over_time(arc_monitor_build_info[1d])) unless on (installation, job) arc_monitor_build_info and on () count_over_time((count(count by (installation, job) (arc_monitor_build_info)) > 1)[1d:1m]) > 6)) unless on (installation, job) (max_over_time(arc_monitor_store_info[1d]) and on (installation, store) (arc_monitor_store_info unless on (installation, job, instance) time() - arc_monitor_cycle_timestamp_seconds > 120)))
     for: 2m
     labels:
       severity: page
@@ -40,7 +40,7 @@ groups:
       runbook_url: http://localhost:9630/docs/runbooks/down.md
       dashboard: /d/arc-monitor-daemon
   - alert: ArcMonitorNoLeader
-    expr: max by (installation) (arc_monitor_leader) == 0
+    expr: max by (installation) (arc_monitor_leader) == 0 or on (installation) (max by (installation, job) (arc_monitor_leader) == 0 unless on (installation, job) (max_over_time(arc_monitor_store_info[1d]) and on (installation, store) (arc_monitor_store_info and on (installation, job, instance) arc_monitor_leader == 1)))
     for: 3m
     labels:
       severity: page

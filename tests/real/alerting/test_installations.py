@@ -11,7 +11,7 @@ from monitor.records.alert_names import shipped
 
 A, B = 'installation="a",job="arc-monitor",instance="1"', 'installation="b",job="arc-monitor",instance="2"'
 JOB_A, JOB_B = 'job="a",instance="1"', 'job="b",instance="2"'
-"""Two replicas of one installation, which Prometheus scrapes as two jobs."""
+"""Two daemons that Prometheus scrapes as two jobs."""
 BLIND = 'rank="chosen",reaction="hold",code="ObserverBlind",kind="observer",subject="arc-monitor",severity="page"'
 GONE, UP = "1x10 stale", "1x30"
 BLIND_IN_JOB_A = {
@@ -21,21 +21,32 @@ BLIND_IN_JOB_A = {
     f"leader{{{JOB_B}}}": UP,
 }
 
+
+def stores(first, second, values=UP):
+    return {f'store_info{{{JOB_A},store="{first}"}}': values, f'store_info{{{JOB_B},store="{second}"}}': UP}
+
+
+FOLLOWER_IN_JOB_A = {f"leader{{{JOB_A}}}": "0x30", f"leader{{{JOB_B}}}": UP}
+GONE_IN_JOB_A = {f"build_info{{{JOB_A}}}": GONE, f"build_info{{{JOB_B}}}": UP}
+STUCK_IN_JOB_A = {
+    f"build_info{{{JOB_B}}}": UP,
+    f"cycle_timestamp_seconds{{{JOB_A}}}": "0x30",
+    f"cycle_timestamp_seconds{{{JOB_B}}}": "0+60x30",
+}
+
 CASES = [
     ("NoLeader", {f"leader{{{A}}}": "0x30", f"leader{{{B}}}": UP}, 'installation="a"'),
-    ("NoLeader", {f"leader{{{JOB_A}}}": "0x30", f"leader{{{JOB_B}}}": UP}, None),
+    ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "x"), None),
+    ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "y"), 'job="a"'),
+    ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "x") | {f"leader{{{JOB_B}}}": "0x30"}, 'job=""'),
     ("Down", {f"build_info{{{A}}}": GONE, f"build_info{{{B}}}": UP}, 'installation="a"'),
-    ("Down", {f"build_info{{{JOB_A}}}": GONE, f"build_info{{{JOB_B}}}": UP}, None),
+    ("Down", GONE_IN_JOB_A | stores("x", "x", GONE), None),
+    ("Down", GONE_IN_JOB_A | stores("x", "y", GONE), 'job="a"'),
+    ("Down", GONE_IN_JOB_A, 'job="a"'),  # daemons that export no store
+    ("Down", GONE_IN_JOB_A | {f"build_info{{{JOB_B}}}": GONE}, 'job=""'),
     ("Down", {f"build_info{{{A}}}": GONE, f"build_info{{{B}}}": "_x9 1x20"}, None),  # a renamed installation
-    (
-        "Down",
-        {
-            f"build_info{{{JOB_B}}}": UP,
-            f"cycle_timestamp_seconds{{{JOB_A}}}": "0x30",
-            f"cycle_timestamp_seconds{{{JOB_B}}}": "0+60x30",
-        },
-        None,
-    ),
+    ("Down", STUCK_IN_JOB_A | stores("x", "x"), None),
+    ("Down", STUCK_IN_JOB_A | stores("x", "y"), 'job="a"'),
     ("ObserverBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": "0x30"}, None),
     ("FollowerBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": "0x30"}, 'severity="ticket"'),
     ("ObserverBlind", BLIND_IN_JOB_A | {f"leader{{{JOB_A}}}": UP}, 'severity="page"'),
@@ -95,9 +106,9 @@ def test_every_aggregation_and_join_keeps_the_installation():
             assert not re.findall(r"\b(?:by|on) \((?!installation)|\b(?:max|min|sum|count)\(", rule["expr"]), rule
 
 
-def test_no_rule_separates_replicas_by_their_job():
+def test_no_rule_separates_replicas_by_their_job_alone():
     for rule in RULES_OF_FILE:
-        assert not re.findall(r"\bjob\b(?!, instance)", rule["expr"]), rule
+        assert "arc_monitor_store_info" in rule["expr"] or not re.findall(r"\bjob\b(?!, instance)", rule["expr"]), rule
 
 
 def test_example_inhibits_only_within_an_installation():
