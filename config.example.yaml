@@ -285,14 +285,17 @@ alertmanager:
 # 'alertmanager'.
 notify:
   # Slack. url_file contains the incoming webhook URL, and severity is the minimum severity to send
-  # (info, ticket or page). For one continuously updated message per incident, add bot: {token_file:
+  # (info, ticket or page). With digest, tickets go into one message a day, at that time and time
+  # zone. For one continuously updated message per incident, add bot: {token_file:
   # /etc/arc-monitor/slack-bot, channel: C0123456789}.
-  #slack: {url_file: /etc/arc-monitor/slack-url, severity: ticket}
+  #slack: {url_file: /etc/arc-monitor/slack-url, severity: ticket, digest: '09:00 UTC'}
   # PagerDuty Events API v2. Keys: key_file (contains the integration key), url and severity.
   #pagerduty: {key_file: /etc/arc-monitor/pagerduty-key, severity: page}
   # Generic webhook that receives JSON in Alertmanager's format. Keys: url, token_file, ca_file and
   # severity.
   #webhook: {url: https://hooks.example/arc-monitor, severity: info}
+  # Accepted tickets. Keys: code, pool, reason and until (a date). Pages are never muted.
+  #mute: [{code: RunnersLost, pool: linux, reason: We use spot nodes on purpose.}]
 
 # Metrics, API and status page. See docs/operations.md.
 web:

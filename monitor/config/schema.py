@@ -5,12 +5,14 @@ descriptions. ``yaml_positions`` passes values as text, so that a name such as `
 """
 
 import re
+from datetime import date
 from decimal import Decimal
 from pathlib import Path
 from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
+from monitor.config.time_of_day import parse_time_of_day
 from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_percent, parse_price, parse_size, shortened
 from monitor.config.units import SIZE_PATTERN as SIZE
 from monitor.config.yaml_positions import found
@@ -659,6 +661,29 @@ _PAGERDUTY = PagerDutyAccess("")
 _WEBHOOK = WebhookAccess("")
 
 
+def _time_of_day(text: str) -> str:
+    parse_time_of_day(text)
+    return text
+
+
+def _date(text: str) -> str:
+    try:
+        return date.fromisoformat(text).isoformat()
+    except ValueError:
+        raise ValueError("expected a date such as 2027-01-31") from None
+
+
+class MuteSection(Section):
+    """A ticket that you have accepted. It stays on the checklist, and is not sent."""
+
+    code: Name = Field(description="The code of the finding or checklist item, such as RunnersLost.")
+    pool: Text | None = Field(default=None, description="The pool to mute it for. Default: everywhere.")
+    reason: Text = Field(description="The reason for accepting it, which the checklist shows.")
+    until: Annotated[Text, AfterValidator(_date)] | None = Field(
+        default=None, description="The last day on which it is muted, in UTC, such as 2027-01-31. Default: no end."
+    )
+
+
 class SlackBotSection(Section):
     """A Slack bot that has the ``chat:write`` scope and is a member of the channel."""
 
@@ -673,6 +698,11 @@ class SlackSection(Section):
     severity: Severity = Field(
         default=_SLACK.severity,
         description="Minimum severity to send.",
+    )
+    digest: Annotated[Text, AfterValidator(_time_of_day)] | None = Field(
+        default=None,
+        description="Time of day and time zone of a daily digest, such as 09:00 Europe/Berlin. Tickets then go into the"
+        " digest. Default: each ticket is sent at once.",
     )
     bot: SlackBotSection | None = Field(
         default=None,
@@ -717,9 +747,10 @@ class NotifySection(Section):
     slack: SlackSection | None = Field(
         default=None,
         description="Slack. url_file contains the incoming webhook URL, and severity is the minimum severity to send"
-        " (info, ticket or page). For one continuously updated message per incident, add bot:"
+        " (info, ticket or page). With digest, tickets go into one message a day, at that time and time zone."
+        " For one continuously updated message per incident, add bot:"
         " {token_file: /etc/arc-monitor/slack-bot, channel: C0123456789}.",
-        examples=[{"url_file": "/etc/arc-monitor/slack-url", "severity": "ticket"}],
+        examples=[{"url_file": "/etc/arc-monitor/slack-url", "severity": "ticket", "digest": "09:00 UTC"}],
     )
     pagerduty: PagerDutySection | None = Field(
         default=None,
@@ -731,6 +762,11 @@ class NotifySection(Section):
         description="Generic webhook that receives JSON in Alertmanager's format. Keys: url, token_file, ca_file and"
         " severity.",
         examples=[{"url": "https://hooks.example/arc-monitor", "severity": "info"}],
+    )
+    mute: tuple[MuteSection, ...] = Field(
+        default=(),
+        description="Accepted tickets. Keys: code, pool, reason and until (a date). Pages are never muted.",
+        examples=[[{"code": "RunnersLost", "pool": "linux", "reason": "We use spot nodes on purpose."}]],
     )
 
 

@@ -40,6 +40,7 @@ from monitor.model.fleet import (
     Thresholds,
     Timing,
 )
+from monitor.model.mute import Mute
 from monitor.model.settings import (
     Address,
     AlertmanagerAccess,
@@ -245,6 +246,7 @@ def _fleet(root: Root) -> Fleet:
         timing=resolve(root.timing),
         thresholds=_thresholds(root.thresholds),
         pace=Pace(root.automation.max_at_once, root.automation.region_gap),
+        mutes=tuple(Mute(mute.code, mute.reason, mute.pool or "", mute.until or "") for mute in root.notify.mute),
     )
 
 
@@ -382,7 +384,7 @@ def _notify(base: Path, root: Root) -> NotifySettings:
 
 def _slack(base: Path, slack: SlackSection) -> SlackAccess:
     bot = SlackBot(_path(base, slack.bot.token_file), slack.bot.channel) if slack.bot else None
-    return SlackAccess(_path(base, slack.url_file), slack.severity, bot)
+    return SlackAccess(_path(base, slack.url_file), slack.severity, bot, slack.digest or "")
 
 
 def _basic_auth(base: Path, section: BasicAuthSection | None) -> BasicAuth | None:

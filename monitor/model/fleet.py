@@ -11,6 +11,7 @@ from enum import StrEnum
 from sys import intern
 
 from monitor.model.member_name import member_name
+from monitor.model.mute import Mute
 
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 PATTERN = r"^(?:(?P<days>[A-Za-z]{3}(?:[-,][A-Za-z]{3})*)\s+)?(?P<begin>\d{1,2}:\d{2})-(?P<end>\d{1,2}:\d{2})$"
@@ -514,6 +515,7 @@ class Fleet:
     thresholds: Thresholds = field(default_factory=Thresholds)
     pace: Pace = field(default_factory=Pace)
     delays: Delays = DELAYS
+    mutes: tuple[Mute, ...] = ()
     members: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     places: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     alike: Mapping[str, int] = field(init=False, compare=False, repr=False)

@@ -192,11 +192,13 @@ class SlackAccess:
 
     Attributes:
         bot: keeps one message for each incident up to date; None to send new messages through the webhook.
+        digest: when the daily digest is sent, as ``09:00 UTC``; empty to send each ticket at once.
     """
 
     url_file: str
     severity: Severity = Severity.TICKET
     bot: SlackBot | None = None
+    digest: str = ""
 
 
 @dataclass(frozen=True, slots=True)
