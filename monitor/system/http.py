@@ -45,6 +45,10 @@ _SENT_AGAIN = 2
 _KEEP_ALIVE = 30.0
 
 # Connection errors that concern our own machine, not the server.
+_UNKNOWN_ISSUER = frozenset({2, 18, 19, 20, 21})
+"""OpenSSL's X509_V_ERR codes for a chain that ends at no trusted CA, unlike a wrong name or an expired certificate."""
+_TRUST_CA = "To trust a private CA, set SSL_CERT_FILE to its PEM file, or ca_file in the configuration"
+
 _LOCAL_ERRNOS = frozenset(
     {errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL, errno.EMFILE, errno.ENFILE, errno.EACCES, errno.EPERM}
 )
@@ -280,6 +284,8 @@ def _local(error: Exception, causes: tuple[BaseException, ...]) -> str:
     for cause in causes:
         if isinstance(cause, socket.gaierror):
             return "DNS lookup failed"
+        if isinstance(cause, ssl.SSLCertVerificationError) and getattr(cause, "verify_code", 0) in _UNKNOWN_ISSUER:
+            return f"TLS error ({cause.verify_message}). {_TRUST_CA}"
         if isinstance(cause, ssl.SSLError) and not isinstance(cause, ssl.SSLEOFError):
             return f"TLS error ({getattr(cause, 'verify_message', '') or cause.reason or 'handshake failed'})"
     numbers = {cause.errno for cause in causes if isinstance(cause, OSError) and cause.errno is not None}
