@@ -16,6 +16,18 @@ from monitor.observe.kubernetes.runners import Key
 SETTLES_WITHIN = 5.0
 """Seconds after the first sign of a runner's end in which the other watch reports its part."""
 
+NAMED_WITHIN = 60.0
+"""Seconds after the end of a pod in which the listener may still name the job that began on it."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Replaced:
+    """A pod that was disturbed and replaced before any job of its runner was named, with its part of the ``_Life``."""
+
+    pod: RunnerPod
+    container_at: float
+    awaits_run: Callable[[Run], None] | None
+
 
 @dataclass(slots=True)
 class _Life:
@@ -30,6 +42,7 @@ class _Life:
         vanished_at: when its pod, or else its EphemeralRunner, was seen to go; None if that was noticed late.
         job_pod_pending_until: until when the pod of its job may have been pending.
         awaits_run: is called if it turns out to have had a job when its pod stopped.
+        replaced: an earlier pod that may turn out to have had the job.
         logged: whether its end was reported. ARC may keep the objects for long after that.
         from_history: whether its EphemeralRunner was deleted before the first list.
     """
@@ -45,6 +58,7 @@ class _Life:
     vanished_at: float | None = None
     job_pod_pending_until: float = 0.0
     awaits_run: Callable[[Run], None] | None = None
+    replaced: _Replaced | None = None
     logged: bool = False
     from_history: bool = False
 
@@ -85,6 +99,8 @@ class RunnerLives:
         new_job = runner.has_job and not life.has_job
         if new_job:
             life.job_seen_at, life.first_seen_busy = at, life.runner is None and at is None
+            if life.replaced is not None:
+                self._ending[key] = self._now()
         if life.awaits_run is not None and runner.run is not None:
             life.awaits_run(runner.run)
             life.awaits_run = None
@@ -101,8 +117,9 @@ class RunnerLives:
             if life.has_job and life.stopped is not None:
                 life.pod_gone = deleted
                 return  # older releases of ARC replace the pod of a runner that has lost its job
-            life.stopped = life.vanished_at = life.container_at = None  # it failed before the runner got a job
-            life.awaits_run = None
+            if life.stopped is not None and life.stopped.cause is not None and life.container_at is not None:
+                life.replaced = _Replaced(life.stopped, life.container_at, life.awaits_run)
+            life.stopped = life.vanished_at = life.container_at = life.awaits_run = None
         life.pod, life.pod_gone, life.container_at = pod, deleted, life.container_at or pod.container_at
         if pod.ended or pod.exited_at is not None or deleted:
             if life.stopped is None:
@@ -153,7 +170,7 @@ class RunnerLives:
         return life.runner.run if life is not None and life.runner is not None else None
 
     def await_run(self, key: Key, report: Callable[[Run], None]) -> None:
-        """Report the run of a stopped runner's job, if its listener names one before ARC replaces the pod."""
+        """Report the run of a stopped runner's job, if its listener names one that began on that pod."""
         if (life := self._lives.get(key)) is not None:
             life.awaits_run = report
 
@@ -169,6 +186,8 @@ class RunnerLives:
         for key in [key for key, since in self._ending.items() if not 0 <= now - since < SETTLES_WITHIN]:
             del self._ending[key]
             life = self._lives[key]
+            if life.replaced is not None and self.pods_watched() and _had_the_job(life.replaced, life):
+                _return_to(life.replaced, life)
             if not life.logged and self._is_over(life):
                 life.logged = True
                 # The history of pods is the shorter one. A job from before it may have ended days ago.
@@ -194,6 +213,30 @@ class RunnerLives:
         # for deletion at once, but runs its job to the end.
         pod_runs = life.pod is not None and life.stopped is None and not life.pod_gone and self.pods_watched()
         return life.runner_ended and ((life.runner_gone and life.has_job) or not pod_runs)
+
+
+def _had_the_job(replaced: _Replaced, life: _Life) -> bool:
+    """Return whether a runner's job began on its earlier pod.
+
+    ARC replaces an evicted pod after about 5 seconds, and the listener may name the job later than that. But the
+    evicted runner may also have been idle, and the job then runs on the new pod.
+    """
+    named_at = (life.runner.started_at if life.runner else None) or life.job_seen_at
+    if named_at is None or (life.stopped is not None and life.stopped.cause is not None):
+        return False
+    if life.container_at is None or life.container_at > named_at:
+        return True
+    # A runner that has run its job exits with 0, even if the job has failed.
+    failed = life.stopped is not None and life.stopped.exited_at is not None and not life.stopped.clean_exit
+    return failed and named_at - (replaced.pod.exited_at or replaced.pod.since) <= NAMED_WITHIN
+
+
+def _return_to(replaced: _Replaced, life: _Life) -> None:
+    """Make an earlier pod that of the runner's job, and report the loss."""
+    life.pod = life.stopped = replaced.pod
+    life.container_at, life.replaced = replaced.container_at, None
+    if replaced.awaits_run is not None and life.runner is not None and life.runner.run is not None:
+        replaced.awaits_run(life.runner.run)
 
 
 def _ran_unnamed_job(life: _Life) -> bool:
