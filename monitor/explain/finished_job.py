@@ -18,12 +18,13 @@ _CAUSES: Final[dict[str, str]] = {
     LossCause.NODE_GONE: "its runner's node was lost",
     LossCause.EVICTED: "its runner's pod was evicted",
     LossCause.DRAINED: "its runner's node was drained",
-    LossCause.OUT_OF_MEMORY: "its runner ran out of memory",
+    LossCause.OUT_OF_MEMORY: "a container of its runner's pod ran out of memory",
     LossCause.OUT_OF_DISK: "its runner ran out of disk space",
     JOB_POD_NEVER_STARTED: "the pod for its steps never started",
 }
+MORE_MEMORY = "Make the job use less memory, or ask for a higher memory limit. Then re-run it:"
 _FIRST: Final[dict[str, str]] = {
-    LossCause.OUT_OF_MEMORY: "Make the job use less memory, or ask for a higher memory limit. Then re-run it:",
+    LossCause.OUT_OF_MEMORY: MORE_MEMORY,
     LossCause.OUT_OF_DISK: "Make the job use less disk space, or ask for more ephemeral storage. Then re-run it:",
     JOB_POD_NEVER_STARTED: "Ask the platform team to check the job's image and the free capacity. Then re-run it:",
 }

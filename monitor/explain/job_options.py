@@ -241,13 +241,7 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
         command = REMOVE_IDLE.replace("kubectl --context {context}", "{kubectl}").format(
             kubectl=installed.kubectl, namespace=quoted(scale_set.namespace), runner_set=quoted(installed.runner_set)
         )
-        return (
-            (
-                "The runners may have stale registrations. Ask the platform team to replace them (running jobs are "
-                "not affected):"
-            ),
-            command,
-        )
+        return "Ask the platform team to replace the idle runners (running jobs are not affected):", command
     waits_for_pod = trouble is not None and trouble.reason in {NO_POD, CONTROLLER_SLOW}
     if waits_for_pod or scale_set.controller_error or prospect.condition is Condition.REQUESTED:
         return _controller_log(installed, team)
@@ -258,6 +252,14 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
         return team, f"{home} describe pod {quoted(trouble.examples[0])}"
     return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
+
+
+def listener_log(installed: InstalledScaleSet) -> tuple[str, ...]:
+    """Return how to see which jobs GitHub has assigned to a scale set; nothing if it has no listener."""
+    if (listener := installed.listener) is None:
+        return ()
+    command = f"{installed.kubectl} -n {quoted(listener.namespace)} logs {quoted(listener.name)} --tail=50"
+    return "Ask the platform team to look for assigned jobs in the listener's log:", command
 
 
 def _controller_log(installed: InstalledScaleSet, introduction: str) -> tuple[str, ...]:
@@ -300,6 +302,9 @@ def installed_in(
             busy=min(jobs.busy, running) if jobs else None,
             started_at=max(filter(None, (jobs.started_at if jobs else None, remembered)), default=None),
             controller=next(watching, None),
+            listener=next(
+                (one for one in seen.listeners or () if (one.scale_set_namespace, one.scale_set_name) == key), None
+            ),
             runner_set=next((runners.name for runners in sets if not runners.deleting), ""),
             troubles=tuple(one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == key),
             fault=fault_of(member, assessment) if member and assessment else None,

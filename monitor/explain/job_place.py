@@ -14,8 +14,9 @@ from monitor.assess.jobs import OFFERED_FOR, Candidate, Location, locate, queued
 from monitor.assess.matching import group_of
 from monitor.assess.runner_causes import cause, short_cause
 from monitor.assess.stranding import Holding, StrandingState
+from monitor.explain.finished_job import MORE_MEMORY
 from monitor.explain.job_holds import LONG_QUEUE, explain_hold
-from monitor.explain.job_options import Condition, Prospect, candidates, is_temporary, prospects, remedy
+from monitor.explain.job_options import Condition, Prospect, candidates, is_temporary, listener_log, prospects, remedy
 from monitor.explain.job_routing import Obstacle, is_hosted, is_registered, missing_labels, runner_group
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
@@ -46,8 +47,9 @@ _RESULTS = {
     "skipped": "skipped",
 }
 _STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
-_STAYS = "The job will stay queued until GitHub cancels it after 24h."
-_MAY_STAY = "Unless a runner outside the scale sets takes the job, GitHub will cancel it after 24h."
+_CHECK_RUN = "it has no runner and no labels, like a test report that an action adds to a run"
+_SOON = "The job can start as soon as a runner is ready."
+_EXPIRES = "If no runner takes the job, GitHub cancels it after 24h."
 
 
 def explain(reading: JobReading, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
@@ -121,7 +123,7 @@ class _Queued:
         """Return the answer for a job that this scale set should run."""
         installed, since, limits = prospect.installed, queued_at(self.job), self.limits
         title, why, stage, young = installed.title, prospect.cause, Stage.QUEUED, self.now - since
-        following, step = "The job will start as soon as a runner is ready.", remedy(prospect)
+        following, step = _SOON, remedy(prospect)
         match prospect.condition:
             case Condition.FAILED:
                 sentence, stage, limit = f"blocked because {title} can't run jobs. Cause: {why}", Stage.BLOCKED, 0.0
@@ -138,7 +140,7 @@ class _Queued:
                 full = installed.busy == installed.scale_set.max_runners
                 sentence = f"queued because {title} is at its runner limit{' and all runners are busy' * full}"
                 limit = LONG_QUEUE
-                following = "The job will start when a runner becomes free."
+                following = "The job can start when a runner becomes free."
             case Condition.REQUESTED | Condition.STARTING:
                 sentence, following, limit = self._runner_on_its_way(prospect)
             case Condition.IDLE if young >= limits.pending_after:
@@ -158,7 +160,10 @@ class _Queued:
         )
         place = JobPlace(stage, sentence, messages, following, unknown=self._unknown_group(), **_at(prospect))
         place = place.expected(since + limit if limit else 0.0, self.now)
-        return replace(place, step=step if place.stuck or prospect.condition is Condition.FULL else ())
+        if prospect.condition is Condition.FULL:
+            return replace(place, step=step)
+        # A start that is overdue is not predicted any more.
+        return replace(place, step=step, following="" if following == _SOON else following) if place.stuck else place
 
     def _runner_on_its_way(self, prospect: Prospect) -> tuple[str, str, float]:
         """Return the answer, what happens next and the seconds to wait, while a scale set lacks a runner."""
@@ -170,7 +175,7 @@ class _Queued:
             sentence = f"queued for longer than a runner takes to start, although {title} is starting one"
             return sentence, "That runner may take another job, or exit without one.", limits.queue_age
         sentence = f"waiting for a runner that is starting for {title}"
-        return sentence, "The job will start as soon as a runner is ready.", limits.queue_age
+        return sentence, _SOON, limits.queue_age
 
     def _unknown_group(self) -> tuple[str, ...]:
         late = self.reading.pinned is None and self.now - queued_at(self.job) >= self.limits.pending_after
@@ -203,7 +208,7 @@ class _Queued:
                 where += f"{' and' if holder.refusal else ', which'} can't run it. Cause: {holder.cause}"
         sentence = f"stranded. GitHub {'' if certain else 'most likely '}assigned this job to {where}"
         at = _at(holder) if holder else {"cluster": location.holder}
-        return JobPlace(Stage.STRANDED, sentence, (), _STAYS, self._rerun(), stuck=True, certain=certain, **at)
+        return JobPlace(Stage.STRANDED, sentence, (), _EXPIRES, self._rerun(), stuck=True, certain=certain, **at)
 
     def _ghost(self, admitted: Sequence[Prospect], suspect: Prospect | None) -> JobPlace:
         run = self.reading.run
@@ -216,9 +221,13 @@ class _Queued:
             return replace(self._waiting(broken), state=JobState.GHOST)
         if not self.reading.similar and admitted and all(self._needs_label(one) for one in admitted):
             return self._unregistered(admitted[0])
-        sentence = "no scale set has requested a runner for this job, so GitHub has probably stopped offering it"
+        # GitHub may have stopped offering the job (ARC#4602), or assign it once another one has ended (ARC#4230).
+        sentence = "no scale set has requested a runner for this job. GitHub doesn't show whether it has assigned it"
         facts = (f"possibly assigned to {suspect.installed.title}",) if suspect else ()
-        place = JobPlace(Stage.STRANDED, sentence, facts, _STAYS, self._rerun(), stuck=True, certain=False)
+        look = listener_log(admitted[0].installed) if admitted else ()
+        again = self._rerun("If you can't wait, cancel the run and re-run it.")
+        following = "Can't tell whether the job will still start."
+        place = JobPlace(Stage.STRANDED, sentence, facts, following, (*look, *again), stuck=True, certain=False)
         return replace(place, state=JobState.GHOST, unknown=self._unknown_group())
 
     def _needs_label(self, prospect: Prospect) -> list[str]:
@@ -239,7 +248,7 @@ class _Queued:
         )
         at = _at(prospect) | {"cause": "the job's label is probably not registered on GitHub"}
         facts = ("no recent job with these labels has started", "no scale set has requested a runner for this job")
-        place = JobPlace(Stage.NOT_SERVED, sentence, facts, _STAYS, step, stuck=True, certain=False, **at)
+        place = JobPlace(Stage.NOT_SERVED, sentence, facts, _EXPIRES, step, stuck=True, certain=False, **at)
         return replace(place, state=JobState.UNROUTABLE, unknown=self._unknown_group())
 
     # Jobs that no known scale set may take.
@@ -270,8 +279,7 @@ class _Queued:
         if clusters.unread or not clusters.clusters:
             return self._unread()
         place = self._vanished() or (self._refused(labelled[0]) if labelled else self._unlabelled())
-        following = _STAYS if labelled or self.reading.runners is not None else _MAY_STAY
-        return replace(place, following=following, stuck=True, state=JobState.UNROUTABLE)
+        return replace(place, following=_EXPIRES, stuck=True, state=JobState.UNROUTABLE)
 
     def _outside_scale_sets(self) -> JobPlace | None:
         """Return the answer if other runners serve the job's labels, such as legacy ARC's or virtual machines."""
@@ -409,7 +417,9 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
         where = f"runner {job.runner} in cluster {trace.cluster}, node {trace.node or 'unknown'}"
         facts = (where, f"image {trace.image or 'unknown'}", *(f"Kubernetes event: {one}" for one in trace.events))
     if job.status == "completed":
-        return _ended(job, facts if job.runner else (), trace.end if trace else "", again, repository, now)
+        return _ended(job, facts if job.runner else (), trace, again, repository, now)
+    if not job.runner and not job.labels:
+        return JobPlace(Stage.RUNNING, "in progress without a runner", (_CHECK_RUN,), state=JobState.RUNNING)
     facts = (f"running for {span(now - (job.started_at or job.created_at))}", *facts)
     cluster, end = _runner_end(reading, job, clusters)
     holder = Candidate(Holding(cluster, job.group, serves=True, failed=False, lost=bool(end)))
@@ -433,12 +443,15 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
         running = replace(running, sentence=f"running in cluster {cluster}{node}", cluster=cluster)
     else:
         running = replace(running, unknown=("where the runner is (not found in any of the checked clusters)",))
+    if trace is not None and trace.out_of_memory:
+        sentence = f"{running.sentence}, but container {trace.out_of_memory} of its pod has run out of memory"
+        return replace(running, sentence=sentence, step=("If the job fails, ask for a higher memory limit.",))
     if reading.runner_online is False:
         doubt = "but GitHub shows its runner as offline"
     elif trace is None and reading.runner_online is None and (cluster or clusters.silent):
         doubt = f"but its runner may be lost because cluster {cluster or clusters.silent[0]} is unreachable"
     else:
-        return replace(running, following="The job should finish normally.")
+        return running
     step = ("If the job fails in the next 10 minutes, re-run it:", again)
     return replace(running, sentence=f"{running.sentence}, {doubt}", step=step, stuck=True, certain=False)
 
@@ -488,16 +501,26 @@ def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tupl
     return cluster, "the runner was deleted" if homes and not clusters.unread and not reading.runner_online else ""
 
 
-def _ended(job: Job, facts: tuple[str, ...], end: str, again: str, repository: str, now: float) -> JobPlace:
+def _ended(
+    job: Job, facts: tuple[str, ...], trace: RunnerTrace | None, again: str, repository: str, now: float
+) -> JobPlace:
     sentence = _RESULTS.get(job.conclusion, f"ended as {job.conclusion.replace('_', ' ')}")
     sentence += f" {span_ago(now - job.completed_at)}" if job.completed_at else ""
     step: tuple[str, ...] = ()
-    if not job.runner:
+    if job.conclusion == "skipped":
+        facts = ("GitHub skips a job if its 'if' condition is false, or a job that it needs didn't succeed",)
+    # A job that names only a runner group has no labels either, but without a runner it ends as cancelled.
+    elif not job.runner and not job.labels and job.conclusion != "cancelled":
+        facts = (_CHECK_RUN,)
+    elif not job.runner and job.conclusion != "success":
         expired = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600
         sentence += " without ever getting a runner" + ". GitHub cancels jobs that are queued for 24h" * expired
-        step = ("Re-run it:", again) if job.conclusion != "skipped" else ()
-    elif end and job.conclusion == "failure":
-        sentence, step = f"{sentence} because its runner was terminated: {end}", ("Re-run it:", again)
-    elif job.conclusion not in {"success", "cancelled", "skipped"}:
+        step = ("Re-run it:", again)
+    elif trace and trace.out_of_memory and job.conclusion == "failure":
+        sentence += f", after container {trace.out_of_memory} of its runner's pod ran out of memory"
+        step = (MORE_MEMORY, again)
+    elif trace and trace.end and job.conclusion == "failure":
+        sentence, step = f"{sentence} because its runner was terminated: {trace.end}", ("Re-run it:", again)
+    elif job.conclusion not in {"success", "cancelled"}:
         step = ("View the log of the failed step:", f"gh run view --job {job.id} -R {repository} --log-failed")
     return JobPlace(Stage.ENDED, sentence, facts, step=step, state=JobState.FINISHED)

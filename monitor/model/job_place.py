@@ -6,7 +6,7 @@ from enum import StrEnum
 from urllib.parse import urlsplit
 
 from monitor.model.github import Job, RunnerGroup
-from monitor.model.kubernetes import Controller, RunnerTrouble, ScaleSet
+from monitor.model.kubernetes import Controller, Listener, RunnerTrouble, ScaleSet
 from monitor.model.text import quoted
 
 
@@ -15,7 +15,7 @@ class JobState(StrEnum):
 
     HELD: it can't have a runner yet. QUEUED: no scale set is known to have it. UNROUTABLE: no scale set may take it.
     ASSIGNED: a scale set has asked for a runner, or is at its limit. STRANDED: it is assigned to a scale set that will
-    not run it. LOST: its runner is gone. GHOST: GitHub lists it as queued, but no longer offers it to any scale set.
+    not run it. LOST: its runner is gone. GHOST: GitHub lists it as queued, but no scale set requests a runner for it.
     """
 
     HELD = "held"
@@ -254,6 +254,7 @@ class InstalledScaleSet:
     member: str = ""
     record: MemberRecord = MemberRecord()
     silent: bool = False
+    listener: Listener | None = None
 
     @property
     def title(self) -> str:
@@ -271,6 +272,7 @@ class RunnerTrace:
         end: why it does not run any more, such as ``OOMKilled``; empty if it runs or nothing is recorded.
         events: warnings that Kubernetes recorded about the pod in the last hour, oldest first.
         job_pod: why the pod that it created for its job has not started; None if there is no such pod.
+        out_of_memory: name of another container of its pod that has run out of memory, such as ``dind``.
     """
 
     cluster: str
@@ -282,6 +284,7 @@ class RunnerTrace:
     end: str = ""
     events: tuple[str, ...] = ()
     job_pod: RunnerTrouble | None = None
+    out_of_memory: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -73,6 +73,8 @@ def job_answer(address: JobAddress, place: JobPlace, now: float, *, anonymous: b
     sentence, advice = _TEXTS[place.stage]
     if place.stage is Stage.QUEUED and not place.cluster:
         sentence = _ELSEWHERE
+    elif place.stage is Stage.STRANDED and place.state is JobState.GHOST and not place.certain:
+        sentence = "No scale set has requested a runner for the job. Can't tell whether it will still start."
     at = (f" on {place.scale_set}" if place.scale_set else "") + (f" in {place.cluster}" if place.cluster else "")
     sentence = sentence.format(at=at, likely="" if place.certain else "probably ")
     if place.cause:

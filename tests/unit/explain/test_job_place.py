@@ -24,6 +24,7 @@ from monitor.model.job_place import (
 )
 from monitor.model.kubernetes import RunnerTrouble, ScaleSet
 from monitor.model.text import is_command
+from monitor.terminal.explain.text import job_text
 
 URL = "https://github.com/acme"
 CI = ".github/workflows/ci.yml"
@@ -157,7 +158,7 @@ CASES = {
     ),
     "offers that have ended": (
         {"job": old(1000)},
-        ("stranded", True, "stopped offering it", "gh run rerun 7 -R acme/web --failed"),
+        ("stranded", True, "no scale set has requested a runner", "gh run rerun 7 -R acme/web --failed"),
     ),
     "a late approval": ({"job": old(1000, run_changed_at=NOW - 60)}, ("queued", False, "waiting for a runner", "")),
     "a label": (
@@ -504,3 +505,27 @@ STATES = {
 @pytest.mark.parametrize(("case", "state"), STATES.items())
 def test_answer_has_the_state_of_the_job_model(case, state):
     assert place(**CASES[case][0]).state == state
+
+
+@pytest.mark.parametrize("conclusion", ["skipped", "success", "failure", "neutral"])
+def test_skipped_job_or_test_report_needs_no_runner_and_no_rerun(conclusion):
+    job = ended(conclusion, runner="", group="", labels=())
+    answer = place(job)
+    text = " ".join(line.text for line in job_text(JobReading(RUN, job), answer, NOW))
+    assert (answer.step, answer.stuck) == ((), False)
+    assert "runner group" not in text
+    assert "without ever getting a runner" not in text
+
+
+@pytest.mark.parametrize("job", [ended("failure"), replace(RAN, status="in_progress")])
+def test_sidecar_that_ran_out_of_memory_is_named(job):
+    answer = place(job, clusters=trace(out_of_memory="dind"))
+    assert "container dind" in answer.sentence
+    assert "memory limit" in answer.step[0]
+
+
+@pytest.mark.parametrize("age", [200, 1000])
+def test_late_job_without_a_requested_runner_gets_no_prediction(age):
+    answer = place(old(age))
+    assert answer.stuck
+    assert "The job" not in answer.following
