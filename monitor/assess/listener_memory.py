@@ -28,6 +28,9 @@ from monitor.model.signal import not_before
 from monitor.model.text import span
 from monitor.model.verdict import Evidence
 
+THROTTLED = frozenset({ExitCause.RATE_LIMIT, ExitCause.GITHUB_ERROR})
+"""Exits that any crash loop can lead to: each start logs in to GitHub, until that answers with 403 or 429."""
+
 
 def fold_listeners(
     was: Mapping[str, ListenerMemory], observation: ClusterObservation, thresholds: Thresholds, max_gap: float
@@ -110,7 +113,23 @@ def _fold_listener(
         conflict_since=_conflict_since(before, kept, newest, settled_at, sorted(lives.values()), at, thresholds),
         settled_at=settled_at,
         absent=absent,
+        own_exit=_own_exit(before, newest, at, thresholds),
     )
+
+
+def _own_exit(before: ListenerMemory, pod: ListenerPod | None, at: float, limits: Thresholds) -> ListenerExit | None:
+    """Return the exit that shows why a listener began to restart; None once it runs steadily."""
+    if pod is None:
+        return before.own_exit
+    if pod.runs and at - (pod.running_since or at) >= steady_after(limits):
+        return None
+    own = (
+        exit_info
+        for exit_info in pod.exits
+        if exit_info.cause not in {*THROTTLED, ExitCause.SHUTDOWN}
+        and (exit_info.line or exit_info.cause is not ExitCause.OTHER)
+    )
+    return max(own, key=lambda exit_info: exit_info.at, default=before.own_exit)
 
 
 def _add_starts(

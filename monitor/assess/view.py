@@ -110,8 +110,11 @@ class ListenerView:
         """Return whether it restarts because it is asked to, as in a Helm upgrade, and not because it fails."""
         if (exit_info := self.best_exit) is not None:
             return exit_info.cause is ExitCause.SHUTDOWN
-        # After a crash ARC replaces only the pod. For a new spec it replaces the AutoscalingListener too.
-        return self.running and sum(start.at >= self.listener.created_at for start in self.memory.starts) == 1
+        # For a new spec ARC replaces the AutoscalingListener too, so only the starts since then may follow crashes.
+        own_starts = sum(start.at >= self.listener.created_at for start in self.memory.starts)
+        # An upgrade of the controller replaces only the pod, as a crash does. But the new pod then gets its session.
+        connected = self.pod is not None and self.pod.has_session and not self.pod.restart_count
+        return self.running and (connected or 0 < own_starts < self.thresholds.churn_restarts)
 
     @property
     def works_between_restarts(self) -> bool:

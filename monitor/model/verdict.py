@@ -94,6 +94,7 @@ class Trait(Flag):
     SYMPTOM: many causes lead to it, slow nodes too. LOCAL: its cause is in one member, even if several have it.
     MAYBE_GITHUB: it leaves open whether the cluster or GitHub is the cause. COMMON: a pool's finding that also explains
     those of its members. TOTAL_LOSS: nothing works any more, which two sources have confirmed.
+    AFTEREFFECT: it follows from an earlier cause, and hides whether that one is still there.
     """
 
     NONE = 0
@@ -102,6 +103,7 @@ class Trait(Flag):
     MAYBE_GITHUB = auto()
     COMMON = auto()
     TOTAL_LOSS = auto()
+    AFTEREFFECT = auto()
 
 
 @dataclass(frozen=True, slots=True)

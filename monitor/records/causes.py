@@ -1,7 +1,7 @@
 """Name the cause of a pool's waiting or failing jobs."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from monitor.assess import RULES
 from monitor.model.fleet import Member, Pool
@@ -104,6 +104,8 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     # The steps of a cold start have titles of their own, and share one sentence.
     if known.code in SYMPTOMS or seen.title == known.title or seen.sentence == known.sentence:
         return seen
+    if Trait.AFTEREFFECT in finding.traits:
+        return replace(known, seen_at=status.at)
     if finding.code in SYMPTOMS:
         return known
     if Trait.SYMPTOM not in finding.traits:

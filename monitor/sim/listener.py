@@ -136,6 +136,11 @@ class Listener:
         self.evict()
         self.arc.cluster.patch("autoscalinglisteners", self.arc.namespace, self.name, spec={"phase": "Stopped"})
 
+    def replace_pod(self) -> None:
+        """Replace the pod and keep the AutoscalingListener, as an upgrade of the controller does."""
+        self._stop()
+        self._make_pod()
+
     def hang(self) -> None:
         """Make the process hang: the pod keeps running, but sends no more requests."""
         self.hung = True

@@ -88,7 +88,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     state = container.state or api_types.State()
     exit_state = state.terminated or (container.last_state or api_types.State()).terminated
     exited_at = epoch(exit_state.finished_at) if exit_state else None
-    cause, since = _cause(status, exit_state)
+    cause, since = _cause(status)
     since = since or exited_at or now
     silent_node = cause is LossCause.NODE_GONE and decode.node_lost(status)
     clean_exit = exit_state is not None and exit_state.exit_code == 0
@@ -159,13 +159,24 @@ def _since(status: api_types.PodStatus, kind: str, value: str) -> float | None:
     return None
 
 
-def _cause(
-    status: api_types.PodStatus, exit_state: api_types.Terminated | None
-) -> tuple[LossCause | None, float | None]:
+def out_of_memory(status: api_types.PodStatus) -> list[str]:
+    """Return the containers of a pod that have run out of memory.
+
+    A job fails when dind is killed under it, although the kubelet restarts that sidecar and the runner exits with 0.
+    """
+    return [
+        clean(container.name or "")
+        for container in (*(status.container_statuses or ()), *(status.init_container_statuses or ()))
+        for state in (container.state, container.last_state)
+        if state and state.terminated and state.terminated.reason == "OOMKilled"
+    ]
+
+
+def _cause(status: api_types.PodStatus) -> tuple[LossCause | None, float | None]:
     """Return what ends a pod, and since when if a condition shows that."""
     conditions = {one.type: one for one in status.conditions or ()}
     target = conditions.get("DisruptionTarget")
-    if exit_state is not None and exit_state.reason == "OOMKilled":
+    if out_of_memory(status):
         return LossCause.OUT_OF_MEMORY, None
     if target is None or target.status != "True":
         return LossCause.OUT_OF_DISK if status.reason == "Evicted" else None, None

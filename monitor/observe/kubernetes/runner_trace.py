@@ -14,6 +14,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.api_types import Wire
 from monitor.observe.kubernetes.job_pods import job_pod_trouble
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
+from monitor.observe.kubernetes.runner_pods import out_of_memory
 from monitor.system.log import clean
 
 TRACE = "runner_trace"
@@ -61,6 +62,7 @@ class _Found:
     end: str = ""
     warning: str = ""
     at: float = 0.0
+    out_of_memory: str = ""
 
 
 def _of_runner(source: api_types.EphemeralRunner, _: float) -> _Found:
@@ -80,7 +82,10 @@ def _of_pod(source: _Pod, _: float) -> _Found:
             end = end or f"{clean(last.reason or 'Error', 80)}, exit code {last.exit_code}"
     if not end and status.phase == "Running" and decode.node_lost(status):
         end = "its node is not responding"
-    return _Found(clean(source.metadata.namespace), clean(spec.node_name or ""), clean(image), end)
+    killed = next((name for name in out_of_memory(status) if name != RUNNER_CONTAINER), "")
+    return _Found(
+        clean(source.metadata.namespace), clean(spec.node_name or ""), clean(image), end, out_of_memory=killed
+    )
 
 
 def _of_event(source: _Event, _: float) -> _Found:
@@ -139,6 +144,7 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
         end=next((one.end for one in ends if one.end), podless),
         events=tuple(dict.fromkeys(warnings))[-MOST_EVENTS:],
         job_pod=await job_pod_trouble(reader, found[0].namespace, name) if runners.items else None,
+        out_of_memory=next((pod.out_of_memory for pod in _items(pods)), ""),
     )
 
 
