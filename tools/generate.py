@@ -235,6 +235,7 @@ SCENARIO_FOLDERS = {
         "Uneven traffic, autoscaled nodes and an unreliable GitHub, judged by what users and on-call engineers see.",
     ),
     "overflow": ("Overflow and load shedding", "The standby opens alongside the active cluster, then closes again."),
+    "hours": ("Hours with several faults", "One hour for each kind of fault that `make harm` injects."),
     "further": ("Other cases", "Variations on these failures, the different modes, and a failure that has no rule."),
 }
 EXPLAINS = """\
