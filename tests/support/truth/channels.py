@@ -103,9 +103,7 @@ def false_screens(said: Reported, happened: ActualEvents) -> Iterator[Case]:
     incidents = {incident.id: incident for incident in said.incidents}
     for screen in said.screens:
         if screen.command in {STATUS, EXPLAIN}:
-            # While a switch runs, several cycles can have the same time. The screen shows one of them.
-            cycles = [one for one in said.statements if one.at == screen.at]
-            yield from min((list(_false_screen(screen, one, happened)) for one in cycles), key=len)
+            yield from _false_screen(screen, said.statements[screen.statement], happened)
         elif screen.command == REPORT and screen.subject in incidents:
             incident = incidents[screen.subject]
             if not _tells(screen.text, incident) or incident.impact.sentence not in _flat(screen.text):

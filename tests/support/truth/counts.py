@@ -101,8 +101,10 @@ def _visible_queue(pool: str, at: float, happened: ActualEvents) -> list[Attempt
         return []
     recent = happened.faults_in(at - LAG, at)
     github_works = not any(fault.name in faults.HIDES_GITHUB for fault in recent)
-    short = sum(job.listed and job.queued_at <= at < job.left_queue_at for job in happened.attempts) <= LISTED_IN_FULL
-    listed = [job for job in jobs if job.listed and github_works and short]
+    in_list = sum(job.listed and job.queued_at <= at < job.left_queue_at for job in happened.attempts)
+    # Any jobs of a longer list may be the unread ones. With 40 listed jobs, all of this pool, the youngest 30 count.
+    unread = max(0, in_list - LISTED_IN_FULL)
+    listed = sorted((job for job in jobs if job.listed and github_works), key=lambda job: job.queued_at)[unread:]
     mute = {name for fault in recent if fault.name not in faults.NO_PODS | faults.FEW_PODS for name in fault.clusters}
     wanted = []
     for cluster in {*happened.clusters} - mute:

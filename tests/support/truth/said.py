@@ -56,6 +56,7 @@ class Screen:
     Attributes:
         subject: the pool that ``explain`` is about, or the id of a report's incident or switch.
         healthy: whether ``explain`` exits with 0.
+        statement: the index of the statement of the same cycle. While a switch runs, several have the same time.
     """
 
     command: str
@@ -63,6 +64,7 @@ class Screen:
     text: str
     subject: str = ""
     healthy: bool = False
+    statement: int = -1
 
 
 @dataclass(frozen=True)

@@ -4,6 +4,7 @@ import io
 import json
 import math
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -87,7 +88,7 @@ class Witness:
         rendered_at, rendered_state = self._rendered
         if self.renders and status.at - rendered_at >= (_LATEST if state == rendered_state else _SOONEST):
             self._rendered = status.at, state
-            self._screens += _commands(status)
+            self._screens += [replace(screen, statement=len(self._statements) - 1) for screen in _commands(status)]
 
     async def receive(self, scope: Any, receive: Any, send: Any) -> None:
         """Answer a request to one of the receivers, as an ASGI application."""
