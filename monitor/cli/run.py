@@ -8,8 +8,6 @@ import typer
 
 from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix, warn_ignored
 
-SPEED = 20.0
-
 
 def run(config: ConfigOption = None) -> None:
     """Run the daemon.
@@ -30,9 +28,15 @@ def demo(
         bool, typer.Option("--serve", help="Keep the simulation and status page running after the demo ends.")
     ] = False,
     speed: Annotated[
-        float,
-        typer.Option("--speed", metavar="FACTOR", min=1.0, max=60.0, help="Run this many times faster than real time."),
-    ] = SPEED,
+        float | None,
+        typer.Option(
+            "--speed",
+            metavar="FACTOR",
+            min=1.0,
+            max=60.0,
+            help="Run this many times faster than real time. Default: 20, or less on a busy machine.",
+        ),
+    ] = None,
     port: Annotated[
         int,
         typer.Option("--port", metavar="PORT", min=0, max=65535, help="Port for the status page; 0 picks a free port."),
@@ -61,7 +65,7 @@ def demo(
     if one_cluster and (scenario or report):
         raise UsageError("--scenario and --report can't be combined with --one-cluster")
     if listed:
-        chosen = {"serve": serve, "speed": speed != SPEED, "port": port, "scenario": scenario, "report": report}
+        chosen = {"serve": serve, "speed": speed, "port": port, "scenario": scenario, "report": report}
         warn_ignored("--list doesn't run a scenario", **chosen, one_cluster=one_cluster)
         show_scenarios()
         return

@@ -10,6 +10,7 @@ from rich.markup import escape
 from rich.text import Text
 
 from monitor.demo.environment import Stage
+from monitor.demo.speed import USUAL
 from monitor.model.errors import MonitorError
 from monitor.model.text import is_command
 from monitor.status.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
@@ -68,8 +69,9 @@ class Narrator:
         """Poll the daemon's status until ``look`` finds something; record ``what`` as seen unless ``quiet``.
 
         Raises:
-            NotSeen: nothing was found within ``within`` seconds.
+            NotSeen: nothing was found within ``within`` seconds, or longer if the demo runs slower than usual.
         """
+        within *= max(1.0, USUAL / self._stage.world.timeline.pace)
         deadline = time.monotonic() + within
         status: StatusDocument | None = None
         while time.monotonic() < deadline:

@@ -13,6 +13,7 @@ from monitor.demo import one_cluster, scenario_player
 from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import WIDTH, Narrator, NotSeen, findings, found, pool, serving, switch
 from monitor.demo.scenario import Scenario, named
+from monitor.demo.speed import cpu_share, speed_for
 from monitor.model.errors import MonitorError
 from monitor.model.text import listed
 from monitor.status.schema import FindingDoc, StatusDocument, SwitchDoc
@@ -228,11 +229,13 @@ def show_scenarios() -> None:
     _console().print(scenario_player.listing())
 
 
-def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bool = False, day: bool = False) -> bool:
+def play(
+    *, speed: float | None, serve: bool, port: int, scenario: str = "", report: bool = False, day: bool = False
+) -> bool:
     """Play the story or a scenario, and return whether every step was seen.
 
     Args:
-        speed: all durations of the world and of the configuration are divided by this.
+        speed: all durations of the world and of the configuration are divided by this; None to choose it.
         serve: keep the world and the status page up afterwards, until SIGINT or SIGTERM.
         port: of the status page; 0 for a free one.
         scenario: id or file of a scenario; empty for the story.
@@ -244,6 +247,7 @@ def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bo
         SystemExit: a signal ended it early; the status is 128 plus the signal's number, as in shells.
     """
     chosen = named(scenario) if scenario else None
+    speed = speed or speed_for(cpu_share())
     ended_by = [signal.SIGINT]
     try:
         return asyncio.run(_play(speed, chosen, ended_by, serve=serve, port=port, report=report, day=day))

@@ -20,6 +20,7 @@ from support.github.scripted import (
     runner,
     tagged,
 )
+from support.virtual_loop import in_virtual_time
 
 from monitor.model import signal
 from monitor.model.fleet import Timing
@@ -233,6 +234,7 @@ async def test_failed_poll_maps_to_a_github_signal(
     assert len(scene.github.seen) == 1
 
 
+@in_virtual_time
 async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: ScriptedClient) -> None:
     script(scene, "eu")
     hang = scene.github.app
@@ -251,6 +253,7 @@ async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: ScriptedCli
     assert seen.gaps == (Gap("runners", "poll timed out", UnknownCause.UNREADABLE),)
 
 
+@in_virtual_time
 async def test_a_hanging_github_is_unreachable(scene: ScriptedClient) -> None:
     async def app(scope, receive, send):  # type: ignore[no-untyped-def]  # noqa: ARG001
         await asyncio.Event().wait()

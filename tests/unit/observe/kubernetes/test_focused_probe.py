@@ -11,6 +11,7 @@ from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
 from support.kubernetes.scripted import LISTENER, LOG, PODS, POLLED_AT, Cluster, Feed, healthy, refusal
+from support.virtual_loop import in_virtual_time
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.fleet import Timing
@@ -358,6 +359,7 @@ async def test_malformed_line_of_a_watch_is_skipped(world: World, line: bytes) -
     assert exit_causes(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
 
 
+@in_virtual_time
 async def test_a_poll_that_is_out_of_time_ends() -> None:
     world = World()
 

@@ -10,6 +10,7 @@ from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import CREATED_AT, listing
 from support.kubernetes.scripted import POLLED_AT, Cluster, all_lists, healthy, refusal
+from support.virtual_loop import in_virtual_time
 
 from monitor.model.errors import Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import Timing
@@ -176,6 +177,7 @@ WHOLE: dict[str, tuple[scripted.Reply, Answer, UnknownCause]] = {
 
 
 @pytest.mark.parametrize(("reply", "answer", "cause"), WHOLE.values(), ids=WHOLE)
+@in_virtual_time
 async def test_cluster_that_fails_completely(reply: scripted.Reply, answer: Answer, cause: UnknownCause) -> None:
     seen = await poll(all_lists(reply), timing=HURRY if reply is None else None)
     assert (seen.signal.answer, seen.signal.cause) == (answer, cause)
@@ -234,6 +236,7 @@ async def test_missing_permission_affects_one_part_and_is_named(part: str) -> No
 
 
 @pytest.mark.parametrize("part", PARTS)
+@in_virtual_time
 async def test_part_that_hangs_does_not_affect_the_others(part: str) -> None:
     seen = await poll(healthy(**{part: None}), timing=HURRY)
     assert seen.signal.answer is Answer.OK

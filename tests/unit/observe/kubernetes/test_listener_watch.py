@@ -7,6 +7,7 @@ from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
 from support.kubernetes.scripted import LISTENER, LOG, PODS, PODS_HERE, POLLED_AT, Cluster, healthy, refusal
+from support.virtual_loop import in_virtual_time
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, ExitCause, ListenerExit, ListenerPod
@@ -150,6 +151,7 @@ async def test_same_error_for_many_logs_is_one_gap(world: World) -> None:
     assert gap.reason.endswith("dial tcp 10.0.0.1:10250 (5 times)")
 
 
+@in_virtual_time
 async def test_log_that_hangs_does_not_affect_the_others() -> None:
     cluster = healthy(log=None)
     probe = KubernetesProbe(ClusterAccess("west"), cluster, FakeClock(POLLED_AT), Timing(request_timeout=0.5))
