@@ -55,7 +55,8 @@ class Root(CommandGroup):
 app = typer.Typer(
     name="arc-monitor",
     cls=Root,
-    help="Monitor GitHub Actions Runner Controller (ARC) across clusters, and fail over between them.",
+    help="Monitor GitHub Actions Runner Controller (ARC) in one cluster or many. Find out why jobs are queued,"
+    " report usage, cost and capacity, and fail over between regions.",
     epilog=_EXITS,
     no_args_is_help=True,
     pretty_exceptions_enable=False,
@@ -81,11 +82,11 @@ def root(
     """Define the options of the root command."""
 
 
-_OPERATE = "Run the daemon"
+_SET_UP = "Set up"
 _SECTIONS: dict[str, tuple[Callable[..., None], ...]] = {
-    "Start here (these change nothing)": (run.demo, check.check, status.explain, setup.setup),
-    _OPERATE: (run.run, trial.trial, completion.completion),
-    "Inspect the fleet": (status.status, status.history, status.report, actions.stranded, replay.replay),
+    "Everyday commands": (run.run, status.status, check.check, status.explain, status.report, run.demo),
+    _SET_UP: (setup.setup, trial.trial, completion.completion),
+    "Investigate": (status.history, actions.stranded, replay.replay),
     "Make changes (through the daemon)": (
         actions.switchover,
         actions.failover,
@@ -102,8 +103,8 @@ _SECTIONS: dict[str, tuple[Callable[..., None], ...]] = {
 for _heading, _commands in _SECTIONS.items():
     for _command in _commands:
         app.command(rich_help_panel=_heading)(_command)
-app.add_typer(config.app, name="config", rich_help_panel=_OPERATE)
-app.add_typer(store.app, name="store", rich_help_panel=_OPERATE)
+app.add_typer(config.app, name="config", rich_help_panel=_SET_UP)
+app.add_typer(store.app, name="store", rich_help_panel=_SET_UP)
 
 
 def main() -> None:
