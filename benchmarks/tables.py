@@ -10,7 +10,8 @@ from rich.box import MARKDOWN
 from rich.console import Console
 from rich.table import Table
 
-_WIDTH = 250
+_WIDTH = 10_000
+"""Wider than any table, because rich would cut figures off to make one fit."""
 
 
 def machine() -> str:
