@@ -15,7 +15,8 @@ def log_quotes(snapshot: Snapshot, memory: Memory) -> Iterator[str]:
         yield from (scale_set.controller_error for scale_set in cluster.scale_sets or ())
         yield from (trouble.message for trouble in cluster.runner_troubles or () if trouble.reason == NO_POD)
     for remembered in memory.clusters.values():
-        yield from (ended.line for listener in remembered.listeners.values() for ended in listener.exits)
+        for listener in remembered.listeners.values():
+            yield from (ended.line for ended in (*listener.exits, listener.own_exit) if ended)
 
 
 def without_log_quotes(sentences: list[str], snapshot: Snapshot, memory: Memory) -> list[str]:
