@@ -7,6 +7,7 @@ from monitor.assess.matching import NOTHING_READ, GitHubIndex, belongs, group_of
 from monitor.assess.view import ClusterView, View
 from monitor.model.fleet import GateStrategy, Member
 from monitor.model.kubernetes import ScaleSet, owners_of
+from monitor.model.service import KEEPS_UP
 from monitor.model.verdict import Health, Subject, SubjectKind, UnmanagedScaleSet, Verdict
 
 Group = tuple[str, str]
@@ -28,13 +29,14 @@ class _Installed(NamedTuple):
 
 
 def unmanaged(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tuple[UnmanagedScaleSet, ...]]:
-    """Return the scale sets that belong to no pool, by runner group, for the groups that are gates.
+    """Return the scale sets that belong to no configured pool, by runner group, for the groups that are gates.
 
     For watched clusters all are known, idle or not. In other clusters, a scale set is known only once GitHub has listed
     one of its runners, which ARC names after the AutoscalingRunnerSet.
     """
+    members = view.fleet.configured.members
     gates: dict[Group, Member] = {}
-    for member in view.fleet.members:
+    for member in members:
         if member.gate.strategy is GateStrategy.RUNNER_GROUP_ACCESS:
             gates.setdefault(member.at_github[:2], member)
     owners: dict[Group, set[str]] = {group: set() for group in gates}
@@ -44,7 +46,7 @@ def unmanaged(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tu
         if not installed.in_pool:
             outside_pools[installed.group].setdefault(installed.owner, installed.scale_set)
     named: dict[Group, set[str]] = {group: set() for group in gates}
-    for member in view.fleet.members:
+    for member in members:
         if member.at_github[:2] in gates:
             named[member.at_github[:2]].add(member.at_github[2])
     index = {name: GitHubIndex.of(one.observation) for name, one in view.github.items()}
@@ -71,12 +73,12 @@ def _installed(view: View, verdicts: Mapping[Subject, Verdict], gates: Mapping[G
     gates_by_name: dict[str, list[Group]] = {}
     for connection, group_name in gates:
         gates_by_name.setdefault(group_name, []).append((connection, group_name))
-    pool_members = {member.at_github for member in view.fleet.members}
+    pool_members = {member.at_github for member in view.fleet.configured.members}
 
     for name, cluster in view.clusters.items():
         verdict = verdicts.get(Subject(SubjectKind.CLUSTER, name))
         cluster_works = verdict is not None and verdict.seen in {Health.HEALTHY, Health.DEGRADED}
-        stuck = _stuck_scale_sets(cluster)
+        stuck = _stuck_scale_sets(cluster) - _keeping_up(view, name)
         for scale_set in (holder.scale_set for holder in cluster.memory.inventory):
             title = scale_set.scale_set_name
             healthy = cluster_works and (scale_set.namespace, scale_set.name) not in stuck
@@ -95,6 +97,15 @@ def _gates_of(
     """Return the gates that have the name of a scale set's runner group, in its own organization or enterprise."""
     same_name = gates_by_name.get(group_of(scale_set).casefold(), [])
     return [group for group in same_name if belongs(scale_set.config_url, gates[group].gate)]
+
+
+def _keeping_up(view: View, cluster: str) -> set[tuple[str, str]]:
+    """Return the discovered scale sets whose jobs start in the usual time, so that a pending runner means nothing."""
+    return {
+        (member.scale_set.namespace, member.scale_set.name)
+        for member in view.by_cluster.get(cluster, ())
+        if member.pool.discovered and member.scale_set and view.service[member.name] in KEEPS_UP
+    }
 
 
 def _stuck_scale_sets(cluster: ClusterView) -> set[tuple[str, str]]:

@@ -92,6 +92,7 @@ _SECRET = re.compile(r"(?:^|_)(?:token|secret|password|key|pat|webhook|webhook_u
 def broken(root: Root, document: Document) -> Iterator[Flaw]:
     """Yield a flaw for every rule that ``root`` violates."""
     check = _Check(root, document)
+    yield from check.sections()
     yield from check.connections()
     yield from check.clusters()
     yield from check.pools()
@@ -128,7 +129,7 @@ def _instead(loc: Loc, variable: str) -> str:
 def empty_keys(document: Document) -> Iterator[str]:
     """Yield a warning for every key of a policy that has no value; the document must be valid."""
     sections: dict[Loc, Any] = {("defaults",): document.value.get("defaults")}
-    sections |= {("pools", name): pool for name, pool in document.value["pools"].items()}
+    sections |= {("pools", name): pool for name, pool in (document.value.get("pools") or {}).items()}
     for loc, section in sections.items():
         for key, value in (section or {}).items():
             if value is None and key in PolicySection.model_fields:
@@ -172,6 +173,14 @@ class _Check:
         """Return the names in ``section``, including those of invalid entries."""
         value = self.document.value.get(section) if isinstance(self.document.value, dict) else None
         return value if isinstance(value, dict) else ()
+
+    def sections(self) -> Iterator[Flaw]:
+        """Check that there is something to monitor, and that configured pools have a connection."""
+        if self.written("pools") and not self.document.value.get("github"):
+            message = "missing key; expected the GitHub organizations that the pools' scale sets are registered with"
+            yield self.flaw(("github",), message, key=True)
+        if not self.document.value.get("pools") and self.root.discovery.enabled is False:
+            yield self.flaw(("discovery", "enabled"), "there are no pools, so nothing would be monitored; add a pool")
 
     def connections(self) -> Iterator[Flaw]:
         """Check URLs, credentials, and that each organization, repository or enterprise has one connection."""
@@ -354,7 +363,7 @@ class _Check:
         sets: dict[tuple[str, str, str], Loc] = {}
         groups: dict[tuple[str, str], tuple[str, Loc]] = {}
         for pool_name, pool in self.root.pools.items():
-            connection = pool.github or next(iter(self.root.github))
+            connection = pool.github or next(iter(self.root.github), "")
             for index, member in enumerate(pool.members):
                 loc: Loc = ("pools", pool_name, "members", index)
                 name = group_name_of(member)
@@ -489,7 +498,7 @@ def _web(web: WebSettings) -> Iterator[str]:
         return
     if not web.token_file:
         if not web.local_only:
-            yield "web: token_file is not set, so anyone who can reach the address can see cluster and repository names"
+            yield "web: token_file is not set, so anyone who can reach the address can see repository and job names"
     elif not web.cert_file:
         yield "web.token_file: web.tls is not set, so tokens are sent in plain text unless a proxy terminates TLS"
 
@@ -498,7 +507,8 @@ def _pools(settings: Settings) -> Iterator[str]:
     pools = settings.fleet.pools.values()
     if settings.rescue.lost_jobs and all(pool.policy.mode is Mode.OBSERVE for pool in pools):
         key = "repeatable_workflows" if settings.rescue.repeatable else "rescue_lost_jobs"
-        yield f"automation.{key}: has no effect, because all pools are in observe mode; set mode to propose"
+        fix = "set mode to propose" if settings.fleet.configured.pools else "list a pool, and set its mode to propose"
+        yield f"automation.{key}: has no effect, because all pools are in observe mode; {fix}"
     for pool in pools:
         if pool.policy.mode is Mode.OBSERVE or len(pool.places) == 1:
             continue

@@ -190,7 +190,7 @@ def digest_of(content: bytes) -> bytes:
     return hashlib.sha256(content).digest()
 
 
-SHARED = frozenset({"github", "clusters", "pools", "defaults", "timing", "thresholds", "automation"})
+SHARED = frozenset({"github", "clusters", "pools", "discovery", "defaults", "timing", "thresholds", "automation"})
 """Sections that must be the same in all replicas."""
 
 _BY_NAME = ("github", "clusters", "pools")

@@ -173,6 +173,8 @@ def show(settings: Settings) -> str:
         "github": {name: _connection(access) for name, access in settings.connections.items()},
         "clusters": {name: _cluster(fleet, access) for name, access in settings.clusters.items()},
         "pools": {name: _pool(pool) for name, pool in fleet.pools.items()},
+        "discovery": _values(settings.discovery, "policy", "status_url"),
+        **({"defaults": _values(settings.discovery.policy)} if settings.discovery.enabled else {}),
         "timing": _values(fleet.timing),
         "thresholds": _values(fleet.thresholds),
         "automation": _automation(settings),

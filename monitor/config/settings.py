@@ -47,6 +47,7 @@ from monitor.model.settings import (
     AppKey,
     BasicAuth,
     ClusterAccess,
+    DiscoverySettings,
     GitHubAccess,
     LogSettings,
     ManagementAccess,
@@ -114,7 +115,7 @@ def _or(written: float | None, derived: float) -> float:
 
 def connection_of(root: Root, pool: PoolSection) -> tuple[str, GitHubSection]:
     """Return the pool's connection, or the only one if it names none; raise KeyError if it is unknown."""
-    name = pool.github or next(iter(root.github))
+    name = pool.github or next(iter(root.github), "")
     return name, root.github[name]
 
 
@@ -232,7 +233,15 @@ def settings_of(root: Root, source: str) -> Settings:
         rescue=_rescue(root),
         recording=_recording(base, root),
         tracing=TracingSettings(root.tracing.endpoint or ""),
+        discovery=_discovery(root),
     )
+
+
+def _discovery(root: Root) -> DiscoverySettings:
+    section = root.discovery
+    if root.pools and not section.enabled:
+        return DiscoverySettings(exclude=section.exclude)
+    return DiscoverySettings(True, section.exclude, _policy_of(**dict(root.defaults)), root.status_page.url)
 
 
 def _fleet(root: Root) -> Fleet:
@@ -351,7 +360,7 @@ def _status_page(root: Root) -> StatusPageAccess:
 
 def _rescue(root: Root) -> RescueSettings:
     section = root.automation
-    owner = github_url(next(iter(root.github.values())).url).owner
+    owner = next((github_url(connection.url).owner for connection in root.github.values()), "*")
     names = _distinct(_full_name(owner, each) for each in section.rescue_repositories or ())
     return RescueSettings(
         names,

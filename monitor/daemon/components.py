@@ -137,8 +137,8 @@ class Components:
         """
         notifier = _notifier(settings, base, before)
         probes = _probes(settings, base, before)
-        pools = before.removed | before.settings.fleet.pools.keys() if before else frozenset[str]()
-        removed = frozenset(pools - settings.fleet.pools.keys())
+        pools = before.removed | before.settings.fleet.configured.pools.keys() if before else frozenset[str]()
+        removed = frozenset(pools - settings.fleet.configured.pools.keys())
         usage = before.usage if before else PoolUsage()
         reconciler = _reconciler(settings, base, probes, usage, removed)
         return cls(settings, probes, reconciler, notifier, _targets(settings, probes), usage, removed)
@@ -161,7 +161,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     same_timeout = old.fleet.timing.request_timeout == timing.request_timeout
     clients = {
         name: _kept(past.clients, name, alike=same_timeout and old.connections.get(name) == access)
-        or seams.github(access, timing, clock)
+        or _client(access, timing, base)
         for name, access in settings.connections.items()
     }
     clusters = {
@@ -196,6 +196,13 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     return Probes(clients, clusters, github, webhooks, page, jobs)
 
 
+def _client(access: GitHubAccess, timing: Timing, base: Runtime) -> GitHubClient:
+    if access.has_credentials:
+        return base.seams.github(access, timing, base.clock)
+    # It refuses every request. Its address may come from a cluster, so it gets neither that nor a costly TLS context.
+    return GitHubClient(access, base.seams.http("http://localhost", timing.request_timeout, TlsFiles()), base.clock)
+
+
 def _page(settings: Settings, base: Runtime, before: Components | None) -> StatusProbe | None:
     page, timeout = settings.status_page, settings.fleet.timing.request_timeout
     if before and (before.settings.status_page, before.settings.fleet.timing.request_timeout) == (page, timeout):
@@ -216,21 +223,24 @@ def _targets(settings: Settings, probes: Probes) -> dict[str, float]:
 def _reconciler(
     settings: Settings, base: Runtime, probes: Probes, usage: PoolUsage, removed: frozenset[str]
 ) -> Reconciler:
-    fleet, clock, store, lease = settings.fleet, base.clock, base.store, base.lease
+    # What changes gates knows only the configured pools. The searches for jobs cover the discovered ones too.
+    fleet, clock, store, lease = settings.fleet.configured, base.clock, base.store, base.lease
     stopped = KillSwitch(settings.kill_switch_file)
     gates = make_gates(probes.clients, clock, settings.fleet.canaries)
     jobs, guard = GitHubJobs(probes.clients), Guard(fleet, store, lease, stopped)
     starter = SwitchStarter(fleet, store, gates, clock)
     executor = Executor(fleet, store, gates, guard, clock, jobs, removed)
     sources = {name: _repository_sources(access, probes) for name, access in settings.connections.items()}
-    search = StrandedJobSearch(fleet, jobs, probes.clusters, sources, usage, settings.rescue)
+    search = StrandedJobSearch(settings.fleet, jobs, probes.clusters, sources, usage, settings.rescue)
     rescue = Rescue(store, jobs, guard, clock, settings.rescue.max_age)
-    stranded = Stranded(fleet, search, rescue, clock, settings.rescue)
+    stranded = Stranded(settings.fleet, search, rescue, clock, settings.rescue)
     enforcer = Enforcer(fleet, store, gates, guard, clock)
     commands = Commands(fleet, store, starter, executor, clock, stopped, stranded)
     follow_ups = (
         StrandedJobFollowUp(fleet, store, search, rescue, clock),
-        LostJobFollowUp(fleet, store, jobs, rescue, settings.rescue, partial(cancelled_on_purpose, probes.clients)),
+        LostJobFollowUp(
+            settings.fleet, store, jobs, rescue, settings.rescue, partial(cancelled_on_purpose, probes.clients)
+        ),
     )
     return Reconciler(
         fleet, store, starter, executor, enforcer, commands, follow_ups, clock, stopped,
@@ -266,7 +276,9 @@ def _kept(past: Mapping[str, T], name: str, *, alike: bool) -> T | None:
 
 
 def _pools_of(settings: Settings, connection: str) -> tuple[Pool, ...]:
-    return tuple(pool for pool in settings.fleet.pools.values() if pool.connection == connection)
+    """Return the pools whose jobs are read. A discovered one keeps its place when it is removed, and so the probe."""
+    pools = (pool for pool in (*settings.fleet.pools.values(), *settings.removed) if pool.connection == connection)
+    return tuple(sorted(pools, key=lambda pool: pool.name if pool.discovered else ""))
 
 
 def _scale_sets_of(settings: Settings, connection: str) -> frozenset[str]:

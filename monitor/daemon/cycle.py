@@ -16,8 +16,10 @@ from monitor.decide import Situation, decide
 from monitor.decide.decide import phase_of
 from monitor.decide.pace import impacts
 from monitor.decide.situation import adoptions, observed
+from monitor.discover.states import OpenClusters
 from monitor.explain.member_records import member_records
 from monitor.model.board import ConfigReading, ObserverObservation, Snapshot
+from monitor.model.coverage import Unmonitored
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import FurtherLabels
@@ -90,7 +92,7 @@ class Cycle:
         clock: Clock,
         report: Report,
     ) -> None:
-        self._fleet = fleet
+        self._fleet, self._configured = fleet, fleet.configured
         self._board = board
         self._store = store
         self._lease = lease
@@ -120,12 +122,14 @@ class Cycle:
         self._standbys = StandbyWatch(store)
         self._keeper = Keeper(store)
         self._learned = Learned(store)
+        self._discovered = OpenClusters()
+        self.unmonitored: tuple[Unmonitored, ...] = ()
         self.config = ConfigReading(self._started_at)
         """Result of the last reading of the configuration, which is part of each status."""
 
     def reconfigure(self, fleet: Fleet, reconciler: Reconciler) -> None:
         """Use another configuration from the next run on. Observations, verdicts and memory are kept."""
-        self._fleet = fleet
+        self._fleet, self._configured = fleet, fleet.configured
         self._reconciler = reconciler
         self._due_at = None  # the interval may have changed
 
@@ -184,7 +188,9 @@ class Cycle:
         snapshot = self._board.snapshot(now, self._observe_self(now))
         self._situation = await self._load_situation(now)
         self._waited_since(now)
-        self._memory, assessment = assess(self._memory, snapshot, self._fleet, self._situation.pools, now)
+        states = {**self._discovered.expected, **self._situation.pools}
+        self._memory, assessment = assess(self._memory, snapshot, self._fleet, states, now)
+        self._discovered = self._discovered.after(self._fleet, assessment.gates)
         self._labels, self._runner_versions = assessment.labels, assessment.runner_versions
         if self._leads:
             await self._adopt(assessment)
@@ -277,17 +283,20 @@ class Cycle:
             return replace(self._situation, store_writable=False, store_reason=str(error), stopped=stopped)
         if not self._leads:
             self.store_took(None)  # a follower never writes, so only reads test the store
+        # A pool that was taken out of the file may be discovered again. Its stored state no longer applies.
+        if stale := situation.pools.keys() & (self._fleet.pools.keys() - self._configured.pools.keys()):
+            return replace(situation, pools={name: one for name, one in situation.pools.items() if name not in stale})
         return situation
 
     def _with_observed_pools(self, assessment: Assessment) -> Situation:
-        """Return the situation with a provisional state for each pool that has none yet."""
-        stored, pools = self._situation.pools, self._fleet.pools
+        """Return the situation with a provisional state for each configured pool that has none yet."""
+        stored, pools = self._situation.pools, self._configured.pools
         states = {name: stored.get(name) or observed(pool, assessment.gates) for name, pool in pools.items()}
         return replace(self._situation, pools={**states, **stored})
 
     async def _adopt(self, assessment: Assessment) -> None:
         """Take the gates that are open on GitHub as the desired state of pools that have none yet."""
-        due = tuple(adoptions(self._fleet, assessment, self._situation))
+        due = tuple(adoptions(self._configured, assessment, self._situation))
         if not due:
             return
         entries: list[HistoryEntry] = []
@@ -347,7 +356,8 @@ class Cycle:
         ends = with_ended(await self._ended_before(), situation.intents, self._started_at)
         if self._ends is not None:
             self._ends = ends
-        self._last_day = with_present(self._last_day, self._fleet, situation.pools, assessment)
+        states = {**situation.pools, **self._discovered.states}
+        self._last_day = with_present(self._last_day, self._fleet, states, assessment)
         running = tuple(intent for intent in situation.intents if intent.running)
         self._sentences = first_sentences(assessment.findings, self._sentences, snapshot, self._memory)
         return Status(
@@ -357,7 +367,7 @@ class Cycle:
             snapshot=snapshot,
             assessment=assessment,
             decisions=decisions,
-            pools={name: _with_phase(state, decisions[name], running) for name, state in situation.pools.items()
+            pools={name: _with_phase(state, decisions[name], running) for name, state in states.items()
                    if name in decisions},
             leader=self._leads,
             follows=self._following,
@@ -376,6 +386,7 @@ class Cycle:
             last_day=self._last_day,
             takeovers=with_shortfalls(takeovers, shortfalls),
             shortfalls=shortfalls,
+            unmonitored=self.unmonitored,
             member_records=member_records(self._fleet, assessment, situation, self._usage),
         )  # fmt: skip
 

@@ -11,6 +11,7 @@ import structlog
 from monitor.assess import suspects
 from monitor.config.load import applicable, awaited, differences
 from monitor.daemon.components import REAL, STATUS_PAGE, Components, Runtime, Seams
+from monitor.daemon.coverage import Coverage
 from monitor.daemon.cycle import Cycle
 from monitor.daemon.job_lookup import JobLookup
 from monitor.daemon.schedule import JITTER
@@ -78,6 +79,8 @@ class Daemon:
         self._recorder = recorder
         self._base = Runtime(seams, clock, store, lease)
         self._components = Components.of(settings, self._base)
+        self._configured = settings
+        self._coverage = Coverage(settings, store)
         self.webhooks = dict(self._components.probes.webhooks)
         self.jobs = JobLookup(seams, clock, store)
         self.board = Board(tuple(self.targets))
@@ -102,7 +105,7 @@ class Daemon:
 
     @property
     def settings(self) -> Settings:
-        """Return the configuration in use."""
+        """Return the configuration in use, with the discovered pools."""
         return self._components.settings
 
     @property
@@ -121,11 +124,11 @@ class Daemon:
         Raises:
             Permanent: it changes something that needs a restart.
         """
-        fit, kept = applicable(self.settings, settings)
+        fit, kept = applicable(self._configured, settings)
         log_warnings(settings)
         for key in kept:
             log.warning("setting requires a restart; keeping the current value", key=key)
-        if fit != self.settings:
+        if fit != self._configured:
             self._wanted, self._waits_for = fit, ""
             return
         self._wanted = None
@@ -143,7 +146,7 @@ class Daemon:
         if wanted is None:
             return
         try:
-            waits_for = awaited(self.settings, wanted, await self._store.running())
+            waits_for = awaited(self._configured, wanted, await self._store.running())
         except MonitorError as error:
             waits_for = str(error)
         if waits_for:
@@ -156,19 +159,39 @@ class Daemon:
             return
         self._wanted, self._waits_for = None, ""
         try:
-            components = Components.of(wanted, self._base, self._components)
+            components = Components.of(self._monitored(wanted), self._base, self._components)
         except MonitorError as error:
             self.refuse(str(error))
             return
+        self._configured, self._cycle.config = wanted, ConfigReading(self._clock.now())
+        log.info("new configuration applied", clusters=len(wanted.clusters), pools=len(components.settings.fleet.pools))
+        await self._use(components)
+
+    async def _apply_discoveries(self) -> None:
+        """Add and remove discovered pools between two cycles. No switch has to end first, as none moves them."""
+        settings = self._monitored(self._configured)
+        if settings is self.settings or self._stopping:
+            return
+        before, after = ({member.name for member in fleet.members} for fleet in (self.fleet, settings.fleet))
+        for event, names in (("scale sets discovered", after - before), ("scale sets removed", before - after)):
+            if names:
+                log.info(event, count=len(names), names=sorted(names)[:_LOGGED])
+        await self._use(Components.of(settings, self._base, self._components))
+
+    def _monitored(self, configured: Settings) -> Settings:
+        """Return a file's settings with the pools that the newest polls show."""
+        settings = self._coverage.monitored(configured, self.board.clusters, self._status, self._clock.now())
+        self._cycle.unmonitored = self._coverage.unmonitored
+        return settings
+
+    async def _use(self, components: Components) -> None:
         before, self._components = self._components, components
         self.webhooks.clear()
-        self.webhooks.update(self._components.probes.webhooks)
+        self.webhooks.update(components.probes.webhooks)
         self.board.follow(tuple(self.targets))
-        self._cycle.reconfigure(wanted.fleet, self._components.reconciler)
-        self._cycle.config = ConfigReading(self._clock.now())
+        self._cycle.reconfigure(components.settings.fleet, components.reconciler)
         self.refitted()
-        log.info("new configuration applied", clusters=len(wanted.clusters), pools=len(wanted.fleet.pools))
-        await before.close(but=self._components)
+        await before.close(but=components)
 
     async def poll(self, target: str) -> None:
         """Poll one of ``targets`` and put the result on the board."""
@@ -186,8 +209,8 @@ class Daemon:
             if self._components.probes.clusters.get(name) is cluster:  # else it was replaced
                 self.board.put_cluster(seen, late=late)
         elif kind == "github" and (connection := probes.github.get(name)):
-            cycle = self._cycle
-            found = await connection.poll(cycle.labels, cycle.runner_versions, self._needs(), cycle.queued_before)
+            cycle, labels = self._cycle, self._coverage.labels(self._cycle.labels)
+            found = await connection.poll(labels, cycle.runner_versions, self._needs(), cycle.queued_before)
             if self._components.probes.github.get(name) is connection:
                 self.board.put_github(found, late=late)
         elif kind == STATUS_PAGE and (page := probes.page):
@@ -210,7 +233,10 @@ class Daemon:
         Thus every step of a switch is based on new data and is published, without waiting for the next interval.
         """
         async with self._cycling:
+            if self._status is None:
+                await self._coverage.restore()
             await self._apply_pending_config()
+            await self._apply_discoveries()
             status = await self._run_cycle()
             while self._cycle.moved and not self._stopping:
                 await self._apply_pending_config()
@@ -309,6 +335,7 @@ class Daemon:
         status = replace(status, config_parts=self.settings.parts)
         self.jobs.update(status, self._components)
         await self._compare(status)
+        await self._coverage.share(status)
         await self._publish(status)
         await self._components.notifier.notify(status)
 

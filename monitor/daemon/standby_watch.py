@@ -63,7 +63,11 @@ class StandbyWatch:
     def shortfalls(self, present: Present) -> Mapping[str, Shortfall]:
         """Return the shortfalls by pool, and start a replay if one is due."""
         self._pools = {name: self._pools.get(name) or _Known() for name in present.fleet.pools}
-        found = (self._shortfall(present, pool) for pool in present.fleet.pools.values() if len(pool.members) > 1)
+        found = (
+            self._shortfall(present, pool)
+            for pool in present.fleet.pools.values()
+            if len(pool.members) > 1 and pool.can_fail_over
+        )
         return {short.pool: short for short in found if short is not None}
 
     async def close(self) -> None:

@@ -5,7 +5,7 @@ All durations are seconds. Windows are hours of the week in UTC: ``02:00-05:00``
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from enum import StrEnum
 from sys import intern
@@ -237,6 +237,8 @@ class Member:
         scale_set: the scale set's name at GitHub, which workflows use in ``runs-on``.
         namespace: namespace of its AutoscalingRunnerSet; empty for any.
         eligible: False for a member that must never be the target of a switch.
+        namesake: it was discovered, and another pool has a scale set of its name. GitHub lists queued jobs by that
+            name, so they count only for the other pool.
         name: ``pool@cluster``, as in commands and metrics.
         at_github: connection, runner group and name of its scale set, case-folded, as GitHub ignores case.
     """
@@ -247,6 +249,7 @@ class Member:
     gate: GateRef
     namespace: str = ""
     eligible: bool = True
+    namesake: bool = False
     name: str = field(init=False, compare=False, repr=False)
     at_github: tuple[str, str, str] = field(init=False, compare=False, repr=False)
 
@@ -341,6 +344,7 @@ class Pool:
             ``cluster`` is ``HOSTED``, its ``scale_set`` their label. There is no cluster to monitor, so it is not one
             of the members, and only decisions and switches use it.
         last_resort_cost: what they cost, as configured; empty if it is not.
+        discovered: it was found in the clusters and is not in the file, so it is only monitored.
     """
 
     name: str
@@ -352,6 +356,7 @@ class Pool:
     canary_workflow: CanaryWorkflow | None = None
     last_resort: Member | None = None
     last_resort_cost: str = ""
+    discovered: bool = False
 
     @property
     def hosted(self) -> str:
@@ -390,8 +395,9 @@ class Pool:
         """Whether its jobs have somewhere else to go: a second cluster, or the last resort.
 
         A pool without either is a complete setup. Nothing that is said about it mentions failover, standbys or gates.
+        The same holds for a discovered pool, which no switch moves.
         """
-        return len(self.places) > 1
+        return len(self.places) > 1 and not self.discovered
 
     def member(self, cluster: str) -> Member:
         """Return the member in ``cluster``, or the last resort for ``HOSTED``; raise KeyError if there is none."""
@@ -526,9 +532,12 @@ class Fleet:
         last = tuple(pool.last_resort for pool in self.pools.values() if pool.last_resort)
         object.__setattr__(self, "members", members)
         object.__setattr__(self, "places", (*members, *last) if last else members)
+        discovered = {name for name, pool in self.pools.items() if pool.discovered}
         in_group: dict[tuple[str, str], list[Member]] = {}
         for member in self.places:
-            in_group.setdefault(member.at_github[:2], []).append(member)
+            # For a switch, a discovered scale set stays an unmanaged one. Its mode must not block the other pools.
+            if member.pool not in discovered:
+                in_group.setdefault(member.at_github[:2], []).append(member)
         object.__setattr__(self, "_in_group", {group: tuple(found) for group, found in in_group.items()})
         numbers: dict[tuple[GateRef, ...], int] = {}
         alike: dict[str, int] = {}
@@ -542,6 +551,12 @@ class Fleet:
         """Whether any of its pools can fail over."""
         return any(pool.can_fail_over for pool in self.pools.values())
 
+    @property
+    def configured(self) -> "Fleet":
+        """The fleet without its discovered pools: everything that the daemon may act for."""
+        pools = {name: pool for name, pool in self.pools.items() if not pool.discovered}
+        return self if len(pools) == len(self.pools) else replace(self, pools=pools)
+
     def members_of(self, cluster: str) -> tuple[Member, ...]:
         """Return the members in ``cluster``."""
         return tuple(member for member in self.members if member.cluster == cluster)
@@ -551,7 +566,7 @@ class Fleet:
         return tuple(member for member in self.in_group(gate) if member.gate == gate)
 
     def in_group(self, gate: GateRef) -> tuple[Member, ...]:
-        """Return all members whose scale set belongs to the gate's runner group, whatever their own gate is."""
+        """Return the configured members in the gate's runner group, whatever their own gate is."""
         return self._in_group.get((gate.connection, gate.group.casefold()), ())
 
     def canaries(self, gate: GateRef) -> frozenset[str]:

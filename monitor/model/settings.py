@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 
-from monitor.model.fleet import Fleet
+from monitor.model.fleet import Fleet, Policy, Pool
+from monitor.model.member_name import member_name
 from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import Severity
 
@@ -359,6 +360,28 @@ def _matches(name: str, patterns: tuple[str, ...]) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
+class DiscoverySettings:
+    """What happens to the scale sets that no configured pool has.
+
+    Attributes:
+        enabled: whether they become pools; otherwise they are listed as not monitored.
+        exclude: patterns of those to ignore, as ``NAME`` or ``NAME@CLUSTER``.
+        policy: the file's defaults, for objectives, prices and the confirmation of problems.
+        status_url: GitHub's status page, for when a scale set of github.com is found; empty if it is turned off.
+    """
+
+    enabled: bool = False
+    exclude: tuple[str, ...] = ()
+    policy: Policy = field(default_factory=Policy)
+    status_url: str = field(default="", compare=False)
+
+    def excludes(self, scale_set: str, cluster: str) -> bool:
+        """Return whether the scale set with this name is ignored in a cluster."""
+        patterns = tuple(pattern if "@" in pattern else member_name(pattern, "*") for pattern in self.exclude)
+        return _matches(member_name(scale_set, cluster), patterns)
+
+
+@dataclass(frozen=True, slots=True)
 class LogSettings:
     """Log level and format (``console`` or ``json``)."""
 
@@ -381,6 +404,7 @@ class Settings:
         source: path of the file, for messages.
         store: location of the store.
         kill_switch_file: while it exists, nothing is changed; empty for none.
+        removed: discovered pools that have left the fleet. Only their queued jobs are still read.
         digest: of the file's bytes, to detect changes.
         parts: short digests of what replicas must share, by key; see ``config.load.parts_of``.
         warnings: values in the file that probably don't mean what was intended; each starts with its key.
@@ -401,6 +425,8 @@ class Settings:
     notify: NotifySettings = field(default_factory=NotifySettings)
     rescue: RescueSettings = field(default_factory=RescueSettings)
     tracing: TracingSettings = field(default_factory=TracingSettings)
+    discovery: DiscoverySettings = field(default_factory=DiscoverySettings)
+    removed: tuple[Pool, ...] = ()
     digest: bytes = field(default=b"", compare=False, repr=False)
     parts: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
     warnings: tuple[str, ...] = field(default=(), compare=False, repr=False)

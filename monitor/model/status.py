@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from monitor.model.board import Snapshot
+from monitor.model.coverage import Unmonitored
 from monitor.model.fleet import Fleet
 from monitor.model.job_place import MemberRecord
 from monitor.model.records import Records
@@ -203,6 +204,7 @@ class Status:
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
         records: incidents, the checklist, and the recent past of each pool.
         member_records: by member name, the evidence on where its queued jobs are.
+        unmonitored: the scale sets in the clusters that no pool has.
     """
 
     at: float
@@ -235,6 +237,7 @@ class Status:
     records: Records = field(default_factory=Records)
     owed: tuple[OwedRun, ...] = ()
     member_records: Mapping[str, MemberRecord] = field(default_factory=dict)
+    unmonitored: tuple[Unmonitored, ...] = ()
 
     @property
     def unconfigured(self) -> Mapping[str, str]:

@@ -57,6 +57,11 @@ class Board:
         return dict(self._polls)
 
     @property
+    def clusters(self) -> Mapping[str, ClusterObservation]:
+        """The newest observation of each cluster."""
+        return self._clusters
+
+    @property
     def unanswered(self) -> list[str]:
         """Clusters whose newest poll did not show their runners."""
         return [name for name, seen in self._clusters.items() if seen.runner_sets is None]

@@ -1,20 +1,28 @@
 """Describe the scale sets that were found in clusters as a configuration in mode ``observe``. Pure."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
 from monitor.config.rendering import flow
 from monitor.config.settings import github_url
+from monitor.discover.grouping import (
+    account,
+    connection_names,
+    families,
+    installation,
+    members_of,
+    pool_name,
+    session_rank,
+)
+from monitor.model.coverage import Installation
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.kubernetes import ClusterObservation, ScaleSet
-from monitor.model.session import listening_since
 from monitor.model.text import listed
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.onboard.config_text import ClusterEntry, ConnectionEntry, MemberEntry, PoolEntry, config_text
-from monitor.onboard.label_pools import pool_labels
-from monitor.onboard.names import CANARY_REPOSITORY, distinct, region_of, valid_name, variable_name
+from monitor.onboard.names import CANARY_REPOSITORY, distinct, region_of, variable_name
 
 TOKEN_FILE = "github-token"  # noqa: S105 - a path
 """The suggested token file. It also stands in for the login of ``gh`` in the drafts that commands use themselves."""
@@ -95,20 +103,6 @@ class GitHubAnswers:
 
 
 @dataclass(frozen=True, slots=True)
-class _Member:
-    cluster: str
-    group: str
-    scale_set: str
-    rank: tuple[float, float]
-    """Of several installations of one scale set, the one with the lowest rank holds the session."""
-
-    @property
-    def identity(self) -> tuple[str, str]:
-        """What makes two installations the same scale set at GitHub."""
-        return self.group.casefold(), self.scale_set.casefold()
-
-
-@dataclass(frozen=True, slots=True)
 class _Reach:
     """A runner group's repository access; ``names`` is its access list, empty unless the visibility is ``selected``."""
 
@@ -121,12 +115,12 @@ class _Reach:
         return self.visibility is Visibility.ALL, self.visibility is Visibility.PRIVATE, len(self.names)
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class _Pool:
     connection: str
     name: str
-    members: list[_Member] = field(default_factory=list)
-    questions: list[str] = field(default_factory=list)
+    members: list[Installation]
+    questions: list[str]
 
 
 def draft(
@@ -144,8 +138,7 @@ def draft(
         missing: why the clusters of other contexts are not among ``clusters``, by context.
     """
     answers = answers or GitHubAnswers()
-    urls = _connections(clusters)
-    pools = _pools(clusters, urls)
+    urls, pools = _grouped(clusters)
     variables = distinct((pool.name for pool in pools), variable_name, "_")
     return config_text(
         _HEADER,
@@ -160,93 +153,37 @@ def draft(
     )
 
 
-def _connections(clusters: Iterable[FoundCluster]) -> dict[str, GitHubUrl]:
-    """Return the organizations, enterprises and repositories of the scale sets, each with a name."""
-    found: dict[tuple[str, str], GitHubUrl] = {}
-    for cluster in clusters:
-        for one in cluster.scale_sets:
-            url = _url(one)
-            if url is not None:
-                found.setdefault((url.host, url.path.casefold()), url)
-    named: dict[str, GitHubUrl] = {}
-    for url in found.values():
-        wanted = valid_name(f"{url.owner}-{url.repository}" if url.repository else url.owner)
-        named[wanted if wanted not in named else valid_name(f"{wanted}-{url.host}")] = url
-    return named
-
-
-def _url(one: ScaleSet) -> GitHubUrl | None:
-    try:
-        return GitHubUrl.parse(one.config_url)
-    except ValueError:
-        return None
-
-
-def _pools(clusters: Sequence[FoundCluster], urls: Mapping[str, GitHubUrl]) -> list[_Pool]:
-    """Return the pools: scale sets of one connection with the same name or a common label."""
-    places = {(url.host, url.path.casefold()): name for name, url in urls.items()}
-    installed: dict[str, list[tuple[FoundCluster, ScaleSet]]] = defaultdict(list)
-    for cluster in clusters:
-        for scale_set in cluster.scale_sets:
-            if (url := _url(scale_set)) is not None:
-                installed[places[url.host, url.path.casefold()]].append((cluster, scale_set))
+def _grouped(clusters: Sequence[FoundCluster]) -> tuple[dict[str, GitHubUrl], list[_Pool]]:
+    """Return the connections by name, and the pools."""
+    found = [(cluster, scale_set) for cluster in clusters for scale_set in cluster.scale_sets]
+    names = connection_names((scale_set.config_url for _, scale_set in found), {})
+    urls: dict[str, GitHubUrl] = {}
+    for _, scale_set in found:
+        if name := names.get(account(scale_set.config_url)):
+            urls.setdefault(name, GitHubUrl.parse(scale_set.config_url))
     taken = {name.casefold() for each in clusters for name in (each.name, region_of(each.context, each.server))}
-    return [pool for name, own in installed.items() for pool in _pools_of(name, urls[name], own, taken)]
+    ranked = ((installation(cluster.name, each), session_rank(cluster.seen, each)) for cluster, each in found)
+    pools = []
+    for label, family in families(ranked):
+        connection = names[account(family[0].url)]
+        members, rest = members_of(family)
+        questions = [_why_no_member(scale_set, members, urls[connection].scope) for scale_set in rest]
+        pools.append(_Pool(connection, pool_name(label, connection, taken), members, questions))
+    return urls, pools
 
 
-def _pools_of(
-    connection: str, url: GitHubUrl, installed: Sequence[tuple[FoundCluster, ScaleSet]], taken: set[str]
-) -> Iterator[_Pool]:
-    """Yield the pools of one connection, and add their names to ``taken``."""
-    labels = pool_labels([(cluster.name, scale_set) for cluster, scale_set in installed])
-    families: dict[str, tuple[str, list[_Member]]] = {}
-    for label, (cluster, scale_set) in zip(labels, installed, strict=True):
-        rank = listening_since(cluster.seen, scale_set), scale_set.created_at
-        member = _Member(cluster.name, _group(scale_set, url), scale_set.scale_set_name, rank)
-        families.setdefault(label.casefold(), (label, []))[1].append(member)
-    for label, members in families.values():
-        pool = _Pool(connection, _free(valid_name(label), connection, taken))
-        for member in _holders_first(members):
-            _join(pool, member)
-        yield pool
-
-
-def _holders_first(members: Sequence[_Member]) -> list[_Member]:
-    """Return the installations by runner group, in the order found; in each group the session's holder is first."""
-    groups = list(dict.fromkeys(member.group.casefold() for member in members))
-    return sorted(members, key=lambda member: (groups.index(member.group.casefold()), member.rank))
-
-
-def _free(name: str, connection: str, taken: set[str]) -> str:
-    """Return the name, or a longer one if a cluster, region or other pool has it, as commands accept all of them."""
-    for one in (name, f"{name}-runners", valid_name(f"{connection}-{name}")):
-        if one.casefold() not in taken:
-            break
-    taken.add(one.casefold())
-    return one
-
-
-def _group(one: ScaleSet, url: GitHubUrl) -> str:
-    """Return the runner group of a scale set; empty for a repository, which has none."""
-    return "" if url.scope is Scope.REPOSITORY else one.registered_group or one.runner_group or "Default"
-
-
-def _join(pool: _Pool, member: _Member) -> None:
-    """Add a member, or a comment on why the scale set can't be a member."""
-    here = next((one for one in pool.members if one.cluster == member.cluster), None)
-    twin = next((one for one in pool.members if one.identity == member.identity), None)
-    group = f"the same runner group ({member.group})" if member.group else "the same repository"
-    if twin is not None:
-        where = "twice in" if twin is here else f"in both {twin.cluster} and"
-        pool.questions.append(
-            f"{member.scale_set} is installed {where} {member.cluster} with {group}, so only one listener can connect."
-            " Don't edit spec.runnerGroup. Run 'arc-monitor setup', which gives each cluster its own runner group and"
-            " writes the configuration to use instead of this one."
-        )
-    elif here is not None:
-        pool.questions.append(f"{member.cluster} also has {member.scale_set} in runner group {member.group}.")
-    else:
-        pool.members.append(member)
+def _why_no_member(scale_set: Installation, members: Sequence[Installation], scope: Scope) -> str:
+    name, cluster = scale_set.scale_set_name, scale_set.cluster
+    twin = next((member for member in members if member.identity == scale_set.identity), None)
+    if twin is None:
+        return f"{cluster} also has {name} in runner group {scale_set.group}."
+    group = "the same repository" if scope is Scope.REPOSITORY else f"the same runner group ({scale_set.group})"
+    where = "twice in" if twin.cluster == cluster else f"in both {twin.cluster} and"
+    return (
+        f"{name} is installed {where} {cluster} with {group}, so only one listener can connect."
+        " Don't edit spec.runnerGroup. Run 'arc-monitor setup', which gives each cluster its own runner group and"
+        " writes the configuration to use instead of this one."
+    )
 
 
 def _connection_entry(
@@ -317,11 +254,14 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
     if not canaries and pool.connection in answers.with_canary and len(pool.members) > 1:
         canaries = [CANARY_REPOSITORY]  # identical access lists don't reveal the canary
     members = [member for member, _ in served] or pool.members
+    has_groups = scope is not Scope.REPOSITORY
     return PoolEntry(
         pool.name,
         pool.connection,
         scope,
-        tuple(MemberEntry(member.cluster, member.group, member.scale_set) for member in members),
+        tuple(
+            MemberEntry(member.cluster, member.group if has_groups else "", member.scale_set_name) for member in members
+        ),
         # Repositories have no runner groups, so only a variable can choose between their clusters.
         variable=variable if scope is Scope.REPOSITORY and len(members) > 1 else "",
         serve_all=no_standby and len(set(reaches)) == 1,
@@ -330,10 +270,10 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
     )
 
 
-def _served(pool: _Pool, answers: GitHubAnswers) -> list[tuple[_Member, _Reach]]:
+def _served(pool: _Pool, answers: GitHubAnswers) -> list[tuple[Installation, _Reach]]:
     """Return the members with their groups' repository access, the widest first; empty unless all are known."""
     groups = {name.casefold(): group for name, group in answers.groups.get(pool.connection, {}).items()}
-    found: list[tuple[_Member, _Reach]] = []
+    found: list[tuple[Installation, _Reach]] = []
     for member in pool.members:
         group = groups.get(member.group.casefold())
         if group is None:

@@ -5,10 +5,11 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from itertools import count
 
+from monitor.discover.grouping import LONGEST_NAME, valid_name
+
 CANARY_REPOSITORY = "arc-monitor-canary"
 """The repository that ``setup`` creates for drills."""
 
-_LONGEST_NAME = 63
 _REGIONS = (
     re.compile(r"^arn:[\w-]+:eks:([a-z0-9-]+):"),
     re.compile(r"\.([a-z0-9-]+)\.(?:eksctl\.io|eks\.amazonaws\.com)\b"),
@@ -35,7 +36,7 @@ def short_names(contexts: Sequence[str]) -> dict[str, str]:
         chosen = wanted = valid_name(context) if name in alike else name
         number = 2
         while chosen in found.values():
-            chosen, number = f"{wanted[: _LONGEST_NAME - 4]}-{number}", number + 1
+            chosen, number = f"{wanted[: LONGEST_NAME - 4]}-{number}", number + 1
         found[context] = chosen
     return found
 
@@ -63,11 +64,6 @@ def _cluster_part(context: str) -> str:
     return context.rpartition("@")[2] or context
 
 
-def valid_name(text: str) -> str:
-    """Return ``text`` as a valid name for the configuration."""
-    return re.sub(r"[^A-Za-z0-9._-]+", "-", text).strip("-._")[:_LONGEST_NAME] or "cluster"
-
-
 def distinct(names: Iterable[str], shorten: Callable[[str], str], separator: str = "-") -> dict[str, str]:
     """Return the short form of each name. If short forms collide, ignoring case, all but one get a number.
 
@@ -77,7 +73,7 @@ def distinct(names: Iterable[str], shorten: Callable[[str], str], separator: str
     reserved, taken = {wanted.casefold() for wanted in short.values()}, set[str]()
     for name, wanted in short.items():
         if wanted.casefold() in taken:
-            numbered = (f"{wanted[: _LONGEST_NAME - 4]}{separator}{number}" for number in count(2))
+            numbered = (f"{wanted[: LONGEST_NAME - 4]}{separator}{number}" for number in count(2))
             short[name] = next(each for each in numbered if each.casefold() not in reserved | taken)
         taken.add(short[name].casefold())
     return short

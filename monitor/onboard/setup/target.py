@@ -6,14 +6,15 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.matching import release
+from monitor.discover.grouping import valid_name
+from monitor.discover.label_pools import pool_labels
 from monitor.model.errors import Permanent
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
 from monitor.model.session import listening_since
 from monitor.model.text import listed, plain
 from monitor.model.urls import Scope
-from monitor.onboard.label_pools import pool_labels
-from monitor.onboard.names import CANARY_REPOSITORY, distinct, valid_name, variable_name
+from monitor.onboard.names import CANARY_REPOSITORY, distinct, variable_name
 from monitor.onboard.setup.survey import Choices, Cluster, Layout, Survey
 
 CANARY_WORKFLOW = "arc-monitor-canary.yaml"

@@ -41,6 +41,7 @@ def test_every_optional_line_is_valid_when_uncommented(line: str) -> None:
 
 
 EXAMPLES = re.compile(
+    "#enabled|#exclude|"
     "_file|page_url|grafana_url|urls|labels|rescue_repositories|kubernetes|webhook: |tls: |metrics_listen|endpoint"
     "|rescue_max_runs|rescue_events|rescue_exclude_workflows|rescue_lost_jobs|repeatable_workflows"
 )
@@ -110,6 +111,7 @@ def test_sections_of_the_file_match_the_documentation() -> None:
         "github",
         "clusters",
         "pools",
+        "discovery",
         "defaults",
         "timing",
         "thresholds",

@@ -152,6 +152,12 @@ logg: {}
         ),
         "13:37: pools.linux.members[0].runner_group: expected text, found a list",
         "14:9: pools.linux.members[1].cluster: missing key; expected the name of a cluster defined under 'clusters'",
+        "16:25: pools.windows.members[0].cluster: unknown cluster 'use'; did you mean 'us'?",
+        (
+            "17:16: timing.poll: the lease (1m) is shorter than poll + 2 x request_timeout (1m + 2 x 10s = 1m20s). Slow"
+            " responses could cause a loss of leadership. Set lease to 1m20s or more, or shorten poll or"
+            " request_timeout"
+        ),
         "18:1: logg: unknown key; did you mean 'log'?",
     ]
 

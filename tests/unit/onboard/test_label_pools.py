@@ -2,8 +2,8 @@
 
 import pytest
 
+from monitor.discover.label_pools import pool_labels
 from monitor.model.kubernetes import ScaleSet
-from monitor.onboard.label_pools import pool_labels
 
 
 @pytest.mark.parametrize(

@@ -3,13 +3,14 @@
 from collections import defaultdict
 from collections.abc import Sequence
 
+from monitor.model.coverage import Installation
 from monitor.model.kubernetes import ScaleSet
 
 _GENERIC = frozenset({"self-hosted"})
 """Labels that many workflows combine with another label, so they don't identify a pool."""
 
 
-def pool_labels(installed: Sequence[tuple[str, ScaleSet]]) -> list[str]:
+def pool_labels(installed: Sequence[tuple[str, ScaleSet | Installation]]) -> list[str]:
     """Return the label of each scale set's pool: its name, unless it shares a label with other clusters' scale sets.
 
     A label forms a pool if no cluster has two scale sets with it, and it doesn't split scale sets of the same name.

@@ -1,0 +1,32 @@
+"""The words for scale sets that are not monitored, for the headline, the checklist and ``check``."""
+
+from collections.abc import Iterable
+
+from monitor.model.coverage import MOST_DISCOVERED, Omission, Unmonitored
+from monitor.model.text import name_list, one_line
+
+NOT_MONITORED = "NotMonitored"
+NOT_MONITORED_TITLE = "Scale sets are not monitored"
+
+_REASONS = {
+    Omission.DISCOVERY_OFF: "not in the configuration",
+    Omission.OVER_LIMIT: f"over the limit of {MOST_DISCOVERED} discovered pools",
+    Omission.INVALID_URL: "invalid githubConfigUrl",
+    Omission.REMOVED_IN_USE: "removed while in use, so jobs may be queued",
+}
+REMEDIES = {
+    Omission.DISCOVERY_OFF: "To monitor every scale set, add this line to the file: `discovery: {enabled: true}`",
+    Omission.OVER_LIMIT: "List them under `pools`, or leave others out with `discovery: {exclude: [PATTERN]}`",
+    Omission.INVALID_URL: "Set githubConfigUrl to the URL of an organization, enterprise or repository.",
+    Omission.REMOVED_IN_USE: "If workflows still use a removed scale set in runs-on, install it again.",
+}
+
+
+def unmonitored_sentence(unmonitored: Unmonitored) -> str:
+    """Return which scale sets are not monitored, and why."""
+    return one_line(f"Not monitored: {name_list(unmonitored.names)} ({_REASONS[unmonitored.why]}).")
+
+
+def coverage_note(unmonitored: Iterable[Unmonitored]) -> str:
+    """Return what a headline adds, with the remedies; empty if everything is monitored."""
+    return " ".join(f"{unmonitored_sentence(each)} {REMEDIES[each.why].rstrip('.')}." for each in unmonitored)
