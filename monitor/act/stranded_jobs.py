@@ -18,7 +18,7 @@ from monitor.decide.rescue import RunDecision
 from monitor.decide.rescue_rules import BY_OPERATOR, IN_PROGRESS, JOB_STARTED, blocks
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
-from monitor.model.fleet import Fleet
+from monitor.model.fleet import Fleet, Member
 from monitor.model.member_name import MemberName, cluster_of
 from monitor.model.ports import Clock
 from monitor.model.request import Request, RequestState
@@ -66,7 +66,7 @@ class Stranded:
         if request.arguments.get("rescue") == "true" and not self._settings.on_command:
             why = "--rescue may not re-run anything, because automation.rescue_repositories is an empty list."
             raise Refused("not-allowed", f"{why} Add repositories to it, or remove the key to allow all.")
-        members = members_named(self._fleet, request.target) if request.target else self._fleet.members
+        members = self._members(request)
         search = self._searches.get(request.id)
         if search is None:
             search = asyncio.create_task(self._search.find(members, situation, assessment))
@@ -88,6 +88,16 @@ class Stranded:
         if not chosen:
             raise Refused("nothing-to-do", _why_none(found))
         return await self._rescue.begin(request, [run.rescue for run in chosen])
+
+    def _members(self, request: Request) -> tuple[Member, ...]:
+        """Return the members whose jobs a request is about. The jobs of a discovered pool are only listed."""
+        members = members_named(self._fleet, request.target) if request.target else self._fleet.members
+        if request.arguments.get("rescue") != "true":
+            # A discovered scale set for which there is no token must not make the search fail for the others.
+            return tuple(member for member in members if member.gate.connection in self._fleet.connections) or members
+        if configured := tuple(member for member in members if not self._fleet.pools[member.pool].discovered):
+            return configured
+        raise Refused("not-allowed", "Only jobs of configured pools are re-run. Add the pool to the configuration.")
 
     def _objection(self, run: RescuedRun, situation: Situation, assessment: Assessment) -> str:
         """Return why the daemon must no longer cancel or re-run a run by itself."""

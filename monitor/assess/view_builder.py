@@ -181,7 +181,7 @@ def _member(
         gate = GateState.OPEN  # without a token the gate is never read, but a job has come through it
     thresholds = member_thresholds(fleet.thresholds, remembered.starts, usual)
     own_queue = observation.member_queues.get(member.name) if observation else None
-    queue = own_queue or reported.waiting(member.scale_set)
+    queue = None if member.namesake else own_queue or reported.waiting(member.scale_set)
     listeners = None
     if readable and matched.listeners is not None:
         listeners = tuple(

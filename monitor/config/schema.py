@@ -16,6 +16,7 @@ from monitor.config.time_of_day import parse_time_of_day
 from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_percent, parse_price, parse_size, shortened
 from monitor.config.units import SIZE_PATTERN as SIZE
 from monitor.config.yaml_positions import found
+from monitor.model.coverage import MOST_DISCOVERED
 from monitor.model.fleet import (
     Failback,
     GateStrategy,
@@ -1089,6 +1090,22 @@ class AutomationSection(Section):
     )
 
 
+class DiscoverySection(Section):
+    """Scale sets that no pool lists."""
+
+    enabled: bool | None = Field(
+        default=None,
+        description=f"Monitor them as pools in observe mode, up to {MOST_DISCOVERED} pools. Otherwise they are listed"
+        " as not monitored. Default: true if the file has no pools.",
+        examples=[True],
+    )
+    exclude: Distinct[PublicText] = Field(
+        default=(),
+        description="Scale sets to ignore, as NAME or NAME@CLUSTER; * is a wildcard. Configured pools aren't affected.",
+        examples=[("test-*", "*@staging")],
+    )
+
+
 def _off(value: Any) -> Any:
     return {"url": ""} if value == "off" else value
 
@@ -1101,9 +1118,9 @@ class Root(Section):
     """The arc-monitor configuration file."""
 
     github: dict[Name, GitHubSection] = Field(
-        min_length=1,
+        default={},
         description="The GitHub organizations that your scale sets are registered with, keyed by a name of your"
-        " choice.",
+        " choice. Required for configured pools, and to use a token.",
     )
     clusters: dict[Name, ClusterSection] = Field(
         min_length=1,
@@ -1111,9 +1128,13 @@ class Root(Section):
         " read-only.",
     )
     pools: dict[Name, PoolSection] = Field(
-        min_length=1,
+        default={},
         description="The runner pools. Each pool maps a runs-on label to its scale sets, and can override any key in"
         " 'defaults'.",
+    )
+    discovery: DiscoverySection = Field(
+        default=DiscoverySection(),
+        description="Scale sets in the clusters that no pool lists. The daemon never writes to GitHub for them.",
     )
     defaults: PolicySection = Field(default=PolicySection(), description="Default policy for all pools.")
     timing: TimingSection = Field(

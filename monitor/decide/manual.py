@@ -33,7 +33,9 @@ def members_named(fleet: Fleet, name: str) -> tuple[Member, ...]:
     if name in fleet.pools:
         return fleet.pools[name].members
     if name in fleet.clusters:
-        return fleet.members_of(name)
+        if not (members := fleet.members_of(name)):
+            raise Refused(NOT_NAMED, f"No configured pool has a scale set in {name}.")
+        return members
     clusters = {name, *(cluster.name for cluster in fleet.clusters.values() if cluster.region == name)}
     found = tuple(place for place in fleet.places if place.cluster in clusters or place.name == name)
     if not found:

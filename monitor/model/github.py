@@ -437,7 +437,8 @@ class GitHubObservation:
 
 def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:
     """Return a pool's queues without listing a job twice; ``queue`` returns the one of a scale set."""
-    found = [(member.queue_name, jobs) for member in pool.members if (jobs := queue(member.scale_set)) is not None]
+    members = (member for member in pool.members if not member.namesake)
+    found = [(member.queue_name, jobs) for member in members if (jobs := queue(member.scale_set)) is not None]
     return list(dict(sorted(found, key=lambda pair: pair[1].count)).values())
 
 

@@ -12,6 +12,7 @@ from monitor.model.status import Status, TakeoverOutcome
 from monitor.model.text import one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
 from monitor.records.alert_names import LOUDNESS, finding_title, is_chore, severity_of
+from monitor.records.coverage import NOT_MONITORED, NOT_MONITORED_TITLE, REMEDIES, unmonitored_sentence
 from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
@@ -111,6 +112,9 @@ def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple
         yield (SOURCE_LOST, subject), _Item(SOURCE_LOST_TITLE, Severity.TICKET, reason, step, status.at)
     yield from _without_findings(status, covered)
     yield from _paused_reruns(status)
+    for each in status.unmonitored:
+        item = _Item(NOT_MONITORED_TITLE, Severity.INFO, unmonitored_sentence(each), REMEDIES[each.why], status.at)
+        yield from (((NOT_MONITORED, Subject(SubjectKind.MEMBER, name)), item) for name in each.names)
 
 
 def _paused_reruns(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:

@@ -38,6 +38,7 @@ from monitor.records.jobs import open_clusters
 from monitor.records.overview import open_incidents
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
+from monitor.status.coverage import with_coverage
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity, up_to_date
 from monitor.status.schema import HeadlineDoc
@@ -73,7 +74,7 @@ def headline(status: Status) -> HeadlineDoc:
     incident = _leading_incident(general, status)
     if incident is not None:
         general = _in_words_of(incident, general, status)
-    found = with_stranded_jobs(general, status)
+    found = with_coverage(with_stranded_jobs(general, status), status)
     return structs.replace(found, attention=_attention(found, status))
 
 
@@ -798,8 +799,11 @@ def _healthy_summary(status: Status) -> str:
         "GitHub is reachable."
         if status.fleet.connections
         else "Only the clusters are monitored, because there is no GitHub token.",
-        f"{count(chores, 'item')} on the checklist." if chores else "No action needed.",
     ]
+    if chores:
+        sentences.append(f"{count(chores, 'item')} on the checklist.")
+    elif not status.unmonitored:
+        sentences.append("No action needed.")
     if not status.leader:
         sentences.append("This replica is a follower." if status.follows else "The leader is unknown.")
     if unproven := [pool.name for pool in status.fleet.pools.values() if _standby_unproven(status, pool)]:

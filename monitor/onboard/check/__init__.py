@@ -20,6 +20,7 @@ from monitor.model.status import TakeoverOutcome
 from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
 from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows, without_token_rows
+from monitor.onboard.check.coverage import coverage_rows
 from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows, unchecked_workflow_rows
 from monitor.onboard.check.recommendations import recommendation_rows, repeatable_rows
 from monitor.onboard.check.results import Area, Facts, Result, Row, worst
@@ -71,6 +72,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from fleet_rows(fleet)
     yield from surroundings_rows(facts)
     yield from (Area("configuration").warned("advice", advice) for advice in facts.advice)
+    yield from coverage_rows(facts)
     yield from recommendation_rows(fleet)
     yield from repeatable_rows(facts, assessment.labels)
 

@@ -9,6 +9,7 @@ import asyncio
 from monitor.assess import Memory, assess
 from monitor.config import advise
 from monitor.daemon.components import Seams
+from monitor.discover.pools import after_one_poll
 from monitor.model.github import FurtherLabels
 from monitor.model.ports import Clock
 from monitor.model.runner_versions import version_of
@@ -25,6 +26,8 @@ async def gather(settings: Settings, clock: Clock, seams: Seams) -> Facts:
     """Collect all facts; takes at most a few request timeouts."""
     timing = settings.fleet.timing
     read = asyncio.gather(*(cluster_facts(access, timing, clock, seams) for access in settings.clusters.values()))
+    if settings.discovery.enabled:  # the pools decide what is read from GitHub
+        settings = after_one_poll(settings, {one.name: one.observation for one in await read if one.observation})
 
     async def runner_versions() -> frozenset[str]:
         seen = [facts.observation for facts in await asyncio.shield(read)]
