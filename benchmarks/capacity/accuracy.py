@@ -94,13 +94,13 @@ def lost_regions(trace: str) -> None:
 
 
 def declines(trace: str) -> None:
-    """Print the check for histories that the replay can't explain. It must give no advice for any of them."""
+    """Print the check for histories that the replay can't explain. It must predict no queue times for any of them."""
     answers = {"real macOS waits": capacity(list(_real_rows(trace, "macos")), _question(0, 5))}
     quota = structs.replace(NODES["2 pods, quick"], most=11)
     rows = simulate(Setup(_weeks(trace, later=False), quota, *_TODAY, DAYS)).rows
     answers["nodes for 22 of 50 runners"] = capacity(rows, _question(*_TODAY))
     answers["the same without pods"] = capacity(_without_pods(rows), _question(*_TODAY))
-    table = [(name, *_minutes(answer), answer.declined or "ADVISES") for name, answer in answers.items()]
+    table = [(name, *_minutes(answer), answer.declined or "PREDICTS") for name, answer in answers.items()]
     show("capacity: the check", ("history", "measured job-minutes", "replayed", "result"), table)
 
 

@@ -41,4 +41,6 @@ class Shortfall:
     def remedy(self) -> str:
         """What to do, in whole sentences."""
         command = f"arc-monitor report --capacity {quoted(self.pool)}"
-        return f"Raise maxRunners in {listed(self.clusters)}. To see how many runners are enough, run `{command}`."
+        value = f"{self.needed} together" if len(self.clusters) > 1 else self.needed
+        more = "For details" if self.replayed else "To see whether fewer runners are enough"
+        return f"Raise maxRunners in {listed(self.clusters)} to {value}. {more}, run `{command}`."

@@ -3,19 +3,13 @@
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from monitor.model.capacity import MemberLimits, RegionLossDoc, Sufficiency
+from monitor.model.capacity import RegionLossDoc
 from monitor.model.flow import Flow
 from monitor.model.shortfall import Shortfall
 from monitor.model.status import Takeover, TakeoverOutcome
 from monitor.model.text import listed
-from monitor.replay.capacity import Question
-
-
-def by_failure(question: Question) -> Question:
-    """Return the question with each cluster as a region of its own, if all of them are in the same one."""
-    if len({member.region for member in question.members}) > 1:
-        return question
-    return replace(question, members=[replace(member, region=member.cluster) for member in question.members])
+from monitor.replay.question import Question, total_limits
+from monitor.replay.size import too_small
 
 
 def peak_of(flows: Sequence[Flow]) -> int:
@@ -25,11 +19,11 @@ def peak_of(flows: Sequence[Flow]) -> int:
 
 def limited_standbys(question: Question) -> Iterator[tuple[str, tuple[str, ...], int]]:
     """Yield each active region with the clusters that replace it and their limit, if that is known. Smallest first."""
-    question, found = by_failure(question), []
+    question, found = question.by_failure(), []
     for region in dict.fromkeys(member.region for member in question.active):
         left = question.left_without(region)
         # A limit of 0 is reported elsewhere, as a standby that is not ready.
-        if all(member.known for member in left) and (limit := _limit(left)):
+        if all(member.known for member in left) and (limit := total_limits(left)[1]):
             found.append((region, tuple(member.cluster for member in left), limit))
     yield from sorted(found, key=lambda standby: standby[2])
 
@@ -39,17 +33,14 @@ def shortfall(question: Question, peak: int, losses: Sequence[RegionLossDoc] = (
 
     Args:
         question: the pool.
-        peak: the most runners that it has needed at once. It decides only where no replay does.
-        losses: the results of a replay that has passed its check.
+        peak: the most runners that it has needed at once. It decides only where the report has no size.
+        losses: the sizes of the report on capacity. They don't depend on the limits that the clusters had then.
     """
     for region, clusters, limit in limited_standbys(question):
-        loss = next((loss for loss in losses if (tuple(loss.clusters), loss.max_runners) == (clusters, limit)), None)
-        if loss is not None and loss.verdict in {Sufficiency.ENOUGH, Sufficiency.TIGHT}:
-            continue
-        if loss is not None and loss.verdict == Sufficiency.TOO_SMALL and loss.needed is not None:
-            return Shortfall(question.pool, region, clusters, limit, loss.needed, replayed=True)
-        if peak > limit:
-            return Shortfall(question.pool, region, clusters, limit, peak)
+        loss = next((loss for loss in losses if tuple(loss.clusters) == clusters), None)
+        smallest, needed = (loss.smallest, loss.needed) if loss and loss.needed else (None, peak)
+        if too_small(limit, smallest, needed):
+            return Shortfall(question.pool, region, clusters, limit, needed, replayed=smallest is not None)
     return None
 
 
@@ -59,7 +50,8 @@ def smaller_standby(question: Question) -> str:
     That is all that a single look at a quiet pool can show.
     """
     for region, clusters, limit in limited_standbys(question):
-        lost = _limit([member for member in by_failure(question).active if member.region == region and member.known])
+        replaced = [member for member in question.by_failure().active if member.region == region and member.known]
+        lost = total_limits(replaced)[1]
         if lost is None or lost > limit:
             return (
                 f"{question.pool} may queue at peaks if {region} fails. maxRunners is {limit} in {listed(clusters)}, "
@@ -86,9 +78,3 @@ def _with_shortfall(takeover: Takeover, short: Shortfall) -> Takeover:
     return replace(
         takeover, what=f"{takeover.what}. After a failover, {short.effect}", remedy=takeover.remedy or short.remedy
     )
-
-
-def _limit(members: Sequence[MemberLimits]) -> int | None:
-    """Return the sum of ``maxRunners``; None if a member has no limit."""
-    limits = [member.max_runners for member in members if member.max_runners is not None]
-    return sum(limits) if len(limits) == len(members) else None

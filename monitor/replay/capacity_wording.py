@@ -3,139 +3,178 @@
 from collections.abc import Sequence
 from typing import Final
 
-from monitor.model.capacity import HelmValueDoc, MemberLimits, PredictionDoc, RegionLossDoc, Sufficiency, WaitingDoc
+from monitor.model.capacity import CapacityDoc, HelmValueDoc, MemberLimits, PredictionDoc, RegionLossDoc, Sufficiency
 from monitor.model.text import count, listed, span
+from monitor.replay.question import Question
 from monitor.replay.queue import Starts
 from monitor.replay.starts import quantile
 
-FOR_THE_OBJECTIVE: Final = "to meet the objective with a margin"
+WEEK_HOURS: Final = 168
+
+UNSEEN_QUEUE: Final = (
+    "The size is provisional and may be too low, because many jobs waited at maxRunners for an unknown time. "
+    "GitHub reports that time if arc-monitor has a token or webhooks."
+)
+
+SHORT_HISTORY: Final = "The size is provisional, because there are few jobs or days. Other days may be busier."
 
 _ROBUST_UP_TO: Final = 95
 """The percentage up to which the margin has held for later weeks. For 99 %, they needed up to 1.8 times the limit."""
 
 
-def for_loss(region: str) -> str:
-    """Return why a value is needed, as a clause."""
-    return f"to carry all jobs if {region} fails"
+def amount(number: float) -> str:
+    """Return a rough cost or quantity: ``0.84``, ``7.5``, ``1,240``."""
+    return f"{number:,.0f}" if number >= 10 else f"{round(number, 2):g}"
+
+
+def weekly(hours: float, price: float | None) -> str:
+    """Return the cost of so many runner hours in a week; the hours if there is no price."""
+    return f"{amount(hours * price)} a week" if price else f"{hours:,.0f} runner hours a week"
+
+
+def too_few_jobs(jobs: int, fewest: int) -> str:
+    """Return the summary of a pool without a size."""
+    return f"No advice yet, because a size takes {fewest} jobs and this period has {jobs or 'none'}."
+
+
+def basis(answer: CapacityDoc) -> str:
+    """Return how many jobs an answer rests on, and what they waited."""
+    text = f"This rests on {answer.jobs:,} jobs that ran over {span((answer.until or 0) - (answer.since or 0))}."
+    if (waiting := answer.measured) is None:
+        return text
+    which = "Of these" if waiting.jobs == answer.jobs else f"Of {waiting.jobs:,} with a queue time outside outages"
+    source = " These times are estimated from the runners, and miss any wait at maxRunners." if answer.estimated else ""
+    return (
+        f"{text} {which}, {waiting.on_time:g}% started within {span(answer.within)} (objective: {answer.percent:g}%). "
+        f"The mean queue time was {span(waiting.mean)}, and the p95 {span(waiting.p95)}.{source}"
+    )
 
 
 def limits_unknown(clusters: Sequence[str]) -> str:
-    """Return why there is no advice if the limits of these active clusters are unknown, or if none can take jobs."""
+    """Return why nothing is predicted if these active clusters' limits are unknown, or if none can take jobs."""
     if clusters:
-        return f"No advice, because the scale set's limits in {listed(list(clusters))} couldn't be read."
-    return "No advice, because no cluster is active with a maxRunners above 0."
+        return f"Queue times aren't predicted, because the limits in {listed(list(clusters))} couldn't be read."
+    return "Queue times aren't predicted, because no cluster takes jobs with a maxRunners above 0."
 
 
-def thin_history(jobs: int, checked: int, seconds: float, fewest_jobs: int, fewest_days: int) -> str:
-    """Return why there is no advice if only ``checked`` of the jobs, over so many seconds, show today's settings."""
-    needs = f"No advice yet. It takes at least {fewest_jobs} jobs over {fewest_days} days."
-    if not jobs:
-        return f"{needs} No jobs were recorded in this period."
+def thin_history(jobs: int, checked: int, fewest: int) -> str:
+    """Return why nothing is predicted if a replay can be compared with only ``checked`` of the jobs."""
+    needs = f"Predicting queue times takes {fewest} jobs."
     if checked == jobs:
-        return f"{needs} This period has {count(jobs, 'job')} over {span(seconds)}."
-    usable = f"{checked:,} over {span(seconds)}" if checked else "none"
+        return f"{needs} This period has {jobs or 'none'}."
     return (
-        f"{needs} Of {count(jobs, 'job')}, {usable} can be used. The others have no queue time from GitHub, ran during "
-        "an outage, or ran with other limits or in another cluster."
+        f"{needs} Of {count(jobs, 'job')}, {checked or 'none'} can be used. The others ran during an outage or in "
+        "another cluster, or have no queue time from GitHub, which takes a token."
     )
 
 
-def _compared(measured: WaitingDoc, replayed: WaitingDoc) -> str:
-    return (
-        f"A replay of today's settings gives {replayed.job_minutes:,.0f} job-minutes queued and {replayed.on_time:g}% "
-        f"on time. The measured values are {measured.job_minutes:,.0f} and {measured.on_time:g}%."
-    )
+def replay_agrees(unexplained: int) -> str:
+    """Return the result of a check that has passed, although this percentage of the waiting is ``unexplained``."""
+    if unexplained:
+        return (
+            f"A replay of the past matches most jobs' waits. Slow starts and outliers that it doesn't explain make up "
+            f"{unexplained}% of the queue time."
+        )
+    return "A replay of the past matches the measured queue times."
 
 
-def replay_agrees(measured: WaitingDoc, replayed: WaitingDoc) -> str:
-    """Return the result of a check that has passed."""
-    return f"The check passed. {_compared(measured, replayed)}"
-
-
-def replay_differs(measured: WaitingDoc, replayed: WaitingDoc) -> str:
+def replay_differs(unexplained: int, peak: int) -> str:
     """Return the result of a check that has failed, with the likely reasons."""
-    if replayed.mean < measured.mean:
-        why = "Jobs waited for something that it can't see, such as a node quota, an approval or a lower limit."
+    if unexplained:
+        why = (
+            f"Limits and ordinary starts don't explain {unexplained}% of the queue time. "
+            f"At most {count(peak, 'job')} ran at once. Look for a shortage of nodes, a quota, approvals, "
+            "concurrency groups, or a limit that used to be lower."
+        )
     else:
-        why = "Jobs started sooner than it can explain. The limits may have been higher, or other runners took jobs."
-    return f"No advice, because the replay doesn't match what happened. {_compared(measured, replayed)} {why}"
+        why = "Jobs started sooner than in a replay. The limits may have been higher, or other runners took jobs."
+    return f"{why} Queue times aren't predicted, but sizes follow from the jobs' arrivals and durations."
 
 
-def region_loss(loss: RegionLossDoc, members: Sequence[MemberLimits], within: float, percent: float) -> str:
-    """Return whether the clusters that are left are big enough, and whether they ever had so many runners."""
-    if loss.verdict == Sufficiency.NO_OTHER_REGION:
-        return _second_region(loss, one_cluster=len(members) == 1)
-    if not any(member.active for member in members if member.region == loss.region):
+def region_loss(loss: RegionLossDoc, question: Question) -> str:
+    """Return whether the clusters that are left are big enough, and where their size comes from."""
+    if not any(member.active for member in question.members if member.region == loss.region):
         return f"If {loss.region} fails, nothing changes for jobs, because it only has a standby."
-    left, several = listed(loss.clusters), len(loss.clusters) > 1
-    are, they_need = ("are", "Together they need") if several else ("is", "It needs")
-    fails = f"If {loss.region} fails,"
-    if loss.verdict == Sufficiency.UNKNOWN:
-        needs = f" {they_need} a maxRunners of {loss.needed}." if loss.needed else ""
-        return f"{fails} {left} would take the jobs, but the limits there couldn't be read.{needs}"
-    today = next((option for option in loss.options if option.current), None)
-    limit = "Without a maxRunners" if loss.max_runners is None else f"With a maxRunners of {loss.max_runners}"
-    share = f"about {int(today.waiting.on_time)}%" if today else "none"
-    result = f"{limit}, {share} of the jobs would start within {span(within)} (objective: {percent:g}%)."
-    if percent > _ROBUST_UP_TO:
-        result += " One larger burst can break so strict an objective."
-    if loss.verdict == Sufficiency.SLOW_STARTS:
-        return f"{fails} {left} would miss the objective at any limit, because new runners start too slowly. {result}"
-    if loss.verdict == Sufficiency.ENOUGH:
-        return f"{fails} {left} {are} big enough. {result} {_ever_had(loss)}"
-    size = "only just big enough" if loss.verdict == Sufficiency.TIGHT else "too small"
-    return f"{fails} {left} {are} {size}. {result} {they_need} {loss.needed}, with a margin. {_ever_had(loss)}"
+    sentences = [_verdict(loss, question), _origin(loss)]
+    if loss.warm_needed > loss.min_runners:
+        sentences.append(
+            f"New runners start so slowly that the objective also takes a minRunners of {loss.warm_needed}."
+        )
+    if question.percent > _ROBUST_UP_TO:
+        sentences.append("One larger burst can break so strict an objective.")
+    if loss.clusters:
+        sentences.append(_ever_had(loss))
+    return " ".join(sentences)
 
 
-def _second_region(loss: RegionLossDoc, *, one_cluster: bool) -> str:
-    second = "A second cluster" if one_cluster else f"All clusters are in {loss.region}. A cluster in another region"
-    if loss.needed is None:
-        return f"{second} would miss the objective at any limit, because new runners start too slowly."
-    return f"{second} would need a maxRunners of {loss.needed} to run all jobs alone and meet the objective."
+def if_nodes(loss: RegionLossDoc, who: str) -> str:
+    """Return the condition for clusters that never had the needed runners, with a leading space; else nothing."""
+    if not loss.clusters or loss.most_seen >= (loss.needed or 0):
+        return ""
+    return f" if {who} {'get' if len(loss.clusters) > 1 else 'gets'} nodes for {count(loss.needed or 0, 'runner')}"
+
+
+def _verdict(loss: RegionLossDoc, question: Question) -> str:
+    if not loss.clusters:
+        alone = len(question.members) == 1
+        second = "A second cluster" if alone else f"All clusters are in {loss.region}. A cluster in another region"
+        return f"{second} would need a maxRunners of {loss.needed} to run all jobs alone."
+    are, they, they_need = ("are", "they", "Together they need") if len(loss.clusters) > 1 else ("is", "it", "It needs")
+    verdicts: dict[str, str] = {
+        Sufficiency.UNKNOWN: "would take the jobs, but the limits there couldn't be read",
+        Sufficiency.SLOW_STARTS: "would miss the objective",
+        Sufficiency.TOO_SMALL: f"{are} too small",
+        Sufficiency.TIGHT: f"{are} only just big enough{if_nodes(loss, they)}",
+        Sufficiency.ENOUGH: f"{are} big enough{if_nodes(loss, they)}",
+    }
+    limit = "no limit" if loss.max_runners is None else loss.max_runners
+    now = "" if loss.verdict == Sufficiency.UNKNOWN else f" (now {limit})"
+    left = listed(loss.clusters)
+    return f"If {loss.region} fails, {left} {verdicts[loss.verdict]}. {they_need} a maxRunners of {loss.needed}{now}."
+
+
+def _origin(loss: RegionLossDoc) -> str:
+    if loss.smallest is None:
+        return f"That covers the peak of {count(loss.peak, 'job')} at once."
+    peak = f"At the peak, {count(loss.peak, 'job')} needed a runner at once"
+    peak += ", so a busy hour can still miss the objective." if loss.peak > (loss.needed or 0) else "."
+    if loss.smallest == loss.needed:
+        return peak
+    return f"That is {loss.smallest} for the objective over the whole period, plus a margin. {peak}"
 
 
 def _ever_had(loss: RegionLossDoc) -> str:
     left, needed = listed(loss.clusters), loss.needed or 0
-    if loss.most_seen >= needed:
-        return f"In this period, {left} ran up to {count(loss.most_seen, 'job')} at once."
-    seen = f"The most seen there at once is {loss.most_seen}." if loss.most_seen else "No job ran there in this period."
-    return f"Check that {left} can get nodes for {count(needed, 'runner')}. {seen}"
+    ran = f"up to {count(loss.most_seen, 'job')} at once" if loss.most_seen else "no jobs"
+    seen = f"In this period, {left} ran {ran}."
+    if loss.most_seen >= needed or loss.verdict in {Sufficiency.ENOUGH, Sufficiency.TIGHT}:
+        return seen
+    return f"{seen} Check that {left} can get nodes for {count(needed, 'runner')}."
 
 
-def higher_limit(options: Sequence[PredictionDoc], needed: int | None) -> str:
+def higher_limit(options: Sequence[PredictionDoc], active: Sequence[MemberLimits]) -> str:
     """Return what a higher limit would do; ``options`` begin with today's, and end with the highest."""
-    today, best = options[0], options[-1]
+    today, best = options[0], next(option for option in reversed(options) if option.differs)
+    where = listed([member.cluster for member in active]) + (" together" if len(active) > 1 else "")
     if today.max_runners is None:
-        return "There is no maxRunners, so no job waits for a limit."
-    saved = today.waiting.job_minutes - best.waiting.job_minutes
-    if saved < 0.02 * today.waiting.job_minutes and today.met:
-        return f"A maxRunners above {today.max_runners} would save almost no queue time."
-    saves = (
-        f"A maxRunners of {best.max_runners} would save about {max(0.0, saved):,.0f} of "
-        f"{today.waiting.job_minutes:,.0f} job-minutes queued, if there are nodes for it. A higher limit adds almost "
-        "no runner hours."
+        return f"There is no maxRunners in {where}, so no job waits for a limit."
+    if best is today:
+        return f"In {where}, a maxRunners above {today.max_runners} would save almost no queue time."
+    return (
+        f"In {where}, a maxRunners of {best.max_runners} would cut the queue time by {-best.wait_change}%, "
+        "if there are nodes for it. A higher limit adds almost no runner hours."
     )
-    if today.met:
-        return f"The objective is met with a maxRunners of {today.max_runners}. {saves}"
-    if needed is None:
-        return "No maxRunners meets the objective, because new runners start too slowly."
-    return f"The objective is missed with a maxRunners of {today.max_runners}. It needs {needed}. {saves}"
 
 
-def warm_runners(options: Sequence[PredictionDoc], starts: Starts, *, nodes_seen: bool) -> str:
-    """Return whether warm runners are needed, and how long starts take; ``options`` begin with none."""
+def warm_runners(starts: Starts, *, nodes_seen: bool) -> str:
+    """Return how long starts take, which is the time that a warm runner saves."""
     with_room = starts.request + starts.container + starts.connect
-    times = f"A runner starts in about {span(with_room)}"
+    times = f"A new runner starts in about {span(with_room)}"
     if starts.new_nodes:
         times += f", or in {span(with_room + quantile(map(sum, starts.new_nodes), 0.5))} if it needs a new node"
     if starts.new_nodes and not nodes_seen:
         times += ". These figures are rough, because the size of the nodes is guessed from the queue times"
-    enough = next((option for option in options if option.met), None)
-    if enough is None:
-        return f"Warm runners alone don't meet the objective. {times}."
-    if enough.min_runners == 0:
-        return f"Warm runners are optional, because the objective is met without them. {times}."
-    return f"The objective is met with a minRunners of {enough.min_runners}, but not without warm runners. {times}."
+    return f"{times}."
 
 
 def interruption(values: Sequence[HelmValueDoc], members: Sequence[MemberLimits]) -> str:

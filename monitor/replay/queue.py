@@ -1,4 +1,4 @@
-"""Replay a pool's jobs against one value each of ``minRunners`` and ``maxRunners``.
+"""Replay a pool's jobs against values of ``minRunners`` and ``maxRunners``.
 
 ARC keeps ``minRunners`` plus one runner for each job, up to ``maxRunners``. A runner's pod takes a free place on a
 node, or waits for a new node. The job that has waited longest gets the next runner. Nodes are never refused.
@@ -70,6 +70,14 @@ class Starts:
     kept_nodes: int = 0
 
 
+class LimitsSince(NamedTuple):
+    """The limits that apply from a time on. ``max_runners`` is at least 1, or None for no limit."""
+
+    at: float
+    min_runners: int
+    max_runners: int | None
+
+
 class Replayed(NamedTuple):
     """The wait of each job in the order of the arrivals, the time for which runners were up, and their peak number."""
 
@@ -132,9 +140,14 @@ def replay_queue(
     workload: Workload, starts: Starts, min_runners: int, max_runners: int | None, pause: Pause = no_pause
 ) -> Replayed:
     """Return what the jobs would have waited with these limits. ``max_runners`` is at least 1, or None for no limit."""
+    return replay_history(workload, starts, [LimitsSince(0, min_runners, max_runners)], pause)
+
+
+def replay_history(workload: Workload, starts: Starts, limits: Sequence[LimitsSince], pause: Pause) -> Replayed:
+    """Return what the jobs would have waited with limits that change. The first ones apply from the beginning."""
     if not workload.arrivals:
         return Replayed([], 0.0, 0)
-    return _Replay(workload, starts, min_runners, math.inf if max_runners is None else max_runners).run(pause)
+    return _Replay(workload, starts, limits).run(pause)
 
 
 _WARM_UP = 3600.0
@@ -144,9 +157,9 @@ _WARM_UP = 3600.0
 class _Replay:
     """The state of one replay. Jobs and nodes are numbers; an event is a method with a job and a node."""
 
-    def __init__(self, workload: Workload, starts: Starts, min_runners: int, max_runners: float) -> None:
-        self._workload, self._starts = workload, starts
-        self._min_runners, self._max_runners = min_runners, max_runners
+    def __init__(self, workload: Workload, starts: Starts, limits: Sequence[LimitsSince]) -> None:
+        self._workload, self._starts, self._limits = workload, starts, deque(limits)
+        self._min_runners, self._max_runners = 0, math.inf
         self._began_at = workload.arrivals[workload.independent[0]].queued_at
         self._now = self._began_at - _WARM_UP
         self._events: list[tuple[float, int, Callable[[int, int], None], int, int]] = []
@@ -163,7 +176,7 @@ class _Replay:
     def run(self, pause: Pause) -> Replayed:
         events, arrivals = self._events, self._workload.arrivals
         upcoming = deque(self._workload.independent)
-        self._scale()
+        self._limits_change(0, 0)
         for step in count():
             if upcoming and (not events or arrivals[upcoming[0]].queued_at <= events[0][0]):
                 self._now = arrivals[upcoming[0]].queued_at
@@ -180,6 +193,18 @@ class _Replay:
 
     def _at(self, time: float, happen: Callable[[int, int], None], job: int = 0, node: int = 0) -> None:
         heapq.heappush(self._events, (time, next(self._event_numbers), happen, job, node))
+
+    def _limits_change(self, _job: int, _node: int) -> None:
+        limits = self._limits.popleft()
+        self._min_runners, self._max_runners = limits.min_runners, limits.max_runners or math.inf
+        while self._idle and self._runners > self._min_runners + self._unfinished:
+            node, up_since = self._idle.pop()
+            self._runners -= 1
+            self._runner_seconds += self._now - up_since
+            self._nodes.leave(node, self._now)
+        self._scale()
+        if self._limits:
+            self._at(self._limits[0].at, self._limits_change)
 
     def _job_arrives(self, job: int, _: int) -> None:
         self._queue.append((job, self._now))
@@ -227,9 +252,10 @@ class _Replay:
         """Create the runners that ARC wants, place their pods, and add nodes for the rest."""
         starts, nodes = self._starts, self._nodes
         missing = int(min(self._max_runners, self._min_runners + self._unfinished)) - self._runners
-        self._runners += missing
-        self._most_runners = max(self._most_runners, self._runners)
-        nodes.pending += missing
+        if missing > 0:  # busy runners above a lowered limit finish their jobs
+            self._runners += missing
+            self._most_runners = max(self._most_runners, self._runners)
+            nodes.pending += missing
         while nodes.pending and (node := nodes.place(self._now)) is not None:
             ready_at = max(self._now, nodes.image_at[node]) + starts.request + starts.container + starts.connect
             self._at(ready_at, self._runner_connects, node=node)

@@ -1,7 +1,7 @@
 """Learn from the job log how a pool's runners start.
 
 Only ordinary starts are learned. A wait for something that the replay doesn't model, such as a node quota, must stay
-unexplained, so that the replay then fails its check.
+unexplained, so that the check reports it.
 """
 
 from bisect import bisect_right

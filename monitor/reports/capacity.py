@@ -3,91 +3,73 @@
 from collections.abc import Iterator, Sequence
 
 from monitor.model.capacity import CapacityDoc, PredictionDoc
-from monitor.model.text import plain, span
-from monitor.reports.markdown import minute, money, table, wrapped
+from monitor.model.text import plain
+from monitor.replay.capacity_fleet import fleet_capacity
+from monitor.reports.markdown import table, wrapped
 from monitor.reports.report import prose
 
 
 def capacity_text(pools: Sequence[CapacityDoc]) -> str:
-    """Return the answers, those with advice first."""
-    ordered = sorted(pools, key=lambda pool: bool(pool.declined))
-    return "\n\n".join(["# Runner capacity", *(block for pool in ordered for block in _pool(pool))]) + "\n"
+    """Return one sentence for each pool, then the sums for each region, and then each pool's figures."""
+    fleet = fleet_capacity(pools)
+    answers = (wrapped(f"**{prose(pool.pool)}**: {prose(pool.summary)}", "- ") for pool in fleet.pools)
+    blocks = ["# Runner capacity", "\n".join(answers)]
+    if fleet.regions:
+        blocks.append("## If a region is lost")
+        for region in fleet.regions:
+            blocks += [
+                wrapped(prose(region.sentence)),
+                "\n".join(wrapped(prose(text), "- ") for text in region.details),
+            ]
+        blocks.append(wrapped(fleet.cost_note))
+    blocks += (block for pool in fleet.pools if pool.losses for block in _pool(pool))
+    return "\n\n".join(filter(None, blocks)) + "\n"
 
 
 def _pool(pool: CapacityDoc) -> Iterator[str]:
     yield f"## {prose(pool.pool)}"
-    if measured := _measured(pool):
-        yield wrapped(measured)
-    yield wrapped(prose(pool.check))
-    if pool.declined:
-        return
+    for cluster in dict.fromkeys(value.cluster for value in pool.values):
+        values = [value for value in pool.values if value.cluster == cluster]
+        comment = plain(f"{pool.pool} in {cluster}, {values[0].reason}")
+        yield "\n".join(["```yaml", f"# {comment}", *(f"{value.key}: {value.value}" for value in values), "```"])
+    if pool.values:
+        yield wrapped(prose(pool.warning))
     for loss in pool.losses:
-        yield wrapped(prose(loss.sentence))
-        if loss.options:
-            yield _limits_table(loss.options)
-    yield "### A higher limit"
+        if loss.one_cluster or loss.region in pool.regions:
+            yield wrapped(prose(loss.sentence))
+            yield "" if all(option.met for option in loss.options) else _table(loss.options)
     yield wrapped(pool.limits_sentence)
-    if len(pool.limits) > 1:
-        yield _limits_table(pool.limits)
-    yield "### Warm runners"
+    yield _table(pool.limits)
     yield wrapped(pool.warm_sentence)
-    yield _warm_table(pool.warm)
-    yield "### Helm values"
-    for value in pool.values:
-        comment = plain(f"{pool.pool} in {value.cluster}, {value.reason}")
-        yield f"```yaml\n# {comment}\n{value.key}: {value.value}\n```"
-    if not pool.values:
-        yield wrapped("No change is suggested. To use a row above, set `minRunners` or `maxRunners` to its value.")
-    yield wrapped(prose(pool.warning))
+    yield _table(pool.warm)
+    yield wrapped(prose(f"{pool.basis} {pool.check} {pool.provisional}"))
 
 
-def _measured(pool: CapacityDoc) -> str:
-    if pool.since is None or pool.until is None:
+def _table(options: Sequence[PredictionDoc]) -> str:
+    """Return the rows and the columns that differ; an empty text if there is nothing to compare."""
+    options = [option for option in options if option.differs]
+    if len(options) < 2:
         return ""
-    text = f"Jobs from {minute(pool.since)} to {minute(pool.until)} UTC: {pool.jobs:,}, at most {pool.peak:,} at once."
-    if (waiting := pool.measured) is None:
-        return text
-    return (
-        f"{text} With today's settings, {waiting.on_time:g}% started within {span(pool.within)} (objective: "
-        f"{pool.percent:g}%). The mean queue time was {span(waiting.mean)}, and the p95 {span(waiting.p95)}."
-    )
+    # A limit changes the runner hours only by chance.
+    with_cost = len({option.min_runners for option in options}) > 1
+    cells = [_cells(option, with_cost=with_cost) for option in options]
+    columns = [name for name in cells[0] if len({row[name] for row in cells}) > 1]
+    rows = [[row[name] for name in columns] for row in cells]
+    for option, row in zip(options, rows, strict=True):
+        row[0] += " (now)" if option.current else ""
+    return table(columns, rows, figures=True)
 
 
-def _label(value: int | None, option: PredictionDoc) -> str:
-    return ("no limit" if value is None else str(value)) + (" (now)" if option.current else "")
-
-
-def _on_time(option: PredictionDoc) -> str:
-    return f"{'' if option.met else '(too low) '}{int(option.waiting.on_time)}%"
-
-
-def _limits_table(options: Sequence[PredictionDoc]) -> str:
-    rows = [
-        (
-            _label(option.max_runners, option),
-            _on_time(option),
-            "-" if option.worst_day is None else f"{int(option.worst_day)}%",
-            f"~{span(option.waiting.p95)}",
-            f"{option.waiting.job_minutes:,.0f}",
-            f"{option.runner_hours:,.0f}",
-        )
-        for option in options
-    ]
-    return table(("maxRunners", "On time", "Worst day", "p95", "Job-minutes", "Runner hours"), rows, figures=True)
-
-
-def _warm_table(options: Sequence[PredictionDoc]) -> str:
-    rows = [
-        (
-            _label(option.min_runners, option),
-            _on_time(option),
-            f"~{span(option.waiting.mean)}",
-            f"{option.waiting.job_minutes:,.0f}",
-            f"{option.runner_hours:,.0f}",
-            money(option.cost),
-        )
-        for option in options
-    ]
-    columns = ("minRunners", "On time", "Mean wait", "Job-minutes", "Runner hours", "Cost")
-    shown = len(columns) - (options[0].cost is None)
-    return table(columns[:shown], [row[:shown] for row in rows], figures=True)
+def _cells(option: PredictionDoc, *, with_cost: bool) -> dict[str, str]:
+    cells = {
+        "maxRunners": "no limit" if option.max_runners is None else str(option.max_runners),
+        "minRunners": str(option.min_runners),
+        "On time": f"{'' if option.met else '(too low) '}{int(option.waiting.on_time)}%",
+        "Worst day": "-" if option.worst_day is None else f"{int(option.worst_day)}%",
+        "Queue time": f"{option.wait_change:+,}%" if option.wait_change else "same",
+    }
+    if with_cost and option.extra_cost is not None:
+        cells["Cost a week"] = f"{option.extra_cost:+,.2f}" if option.extra_cost else "same"
+    elif with_cost:
+        cells["Hours a week"] = f"{option.extra_hours:+,.0f}" if option.extra_hours else "same"
+    return cells

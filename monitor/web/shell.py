@@ -10,7 +10,7 @@ from monitor.records.schema import ApprovalDoc
 from monitor.reports import rendered
 from monitor.status.actions import PATH as ACT
 
-VIEWS: Final = ("/", "/pools/{pool:path}", "/usage", "/incidents", "/checklist", "/clusters", "/activity")
+VIEWS: Final = ("/", "/pools/{pool:path}", "/usage", "/capacity", "/incidents", "/checklist", "/clusters", "/activity")
 """Paths of the views that the page's scripts draw."""
 
 _READ_ONLY: Final = "Read-only. To make changes, use the <code>arc-monitor</code> command."

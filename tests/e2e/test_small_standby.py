@@ -29,6 +29,7 @@ def chore_of(status):
 async def test_limit_is_compared_with_the_peak_on_the_first_day(tmp_path):
     rig = rig_with_standby_of(10, tmp_path)
     await rig.run(60)
+    await rig.daemon._cycle._standbys._task
     assert chore_of(rig.status) is None
     for _ in range(12):
         rig.world.github.queue_job(rig.world.github.repository("web"), "linux", 60.0)
@@ -56,6 +57,6 @@ async def test_history_in_the_store_is_replayed_after_a_start(tmp_path):
     stored = SqliteStore.open(rig.settings.store.sqlite, rig.clock)
     await stored.publish(msgspec.json.encode(document(await rig.cycle())), rig.clock.now())
     await stored.close()
-    assert (await _small_standbys(rig.settings, rig.clock)).detail == chore.detail, "check shows the daemon's result"
+    assert (await _small_standbys(rig.settings, rig.clock))[0].detail == chore.detail, "check shows the daemon's result"
     rig.clock.advance(HOUR)
     assert await _small_standbys(rig.settings, rig.clock) is None, "the daemon has stopped"

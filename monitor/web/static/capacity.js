@@ -1,55 +1,106 @@
-// A pool's capacity: what its own jobs would have waited with other limits, or without a region.
+// Capacity: one sentence for each pool with its figures behind it, and what the loss of each region takes.
 
+import { option, withOptions } from "./address.js";
 import { resource } from "./api.js";
 import { h } from "./dom.js";
-import { card, command, empty, quiet, sign, state, table } from "./parts.js";
-import { span } from "./time.js";
-import { amount, count, money, percent } from "./words.js";
+import { card, command, empty, enabled, fold, heading, poolPath, sign, state, table, withCode } from "./parts.js";
+import { amount, count, money } from "./words.js";
 
-const TONES = { enough: "ok", tight: "warn", "too-small": "bad", "slow-starts": "bad", unknown: "blind" };
-const RELOAD_SECONDS = 600;
+const VERDICT_TONES = { enough: "ok", tight: "warn", "too-small": "bad", "slow-starts": "bad", unknown: "blind" };
+const CHANGE_TONES = { objective: "bad", standby: "bad", investigate: "warn", margin: "warn", faster: "busy", cheaper: "busy" };
+const PERIODS = { "7d": "Week", "14d": "14 days", "30d": "30 days" };
+const USUAL_PERIOD = "14d";
+const POOLS_SHOWN = 10;
+const RELOAD_POOL_SECONDS = 600;
+const RELOAD_FLEET_SECONDS = 3600;
 
-export function capacity(pool) {
-  const { data, error } = resource(`/api/v1/capacity?${new URLSearchParams({ pool: pool.name })}`, RELOAD_SECONDS);
-  if (!data) return card("Capacity", null, empty(error ? `Can't load the capacity: ${error}.` : "Replaying the last 14 days…"));
-  const basis = quiet(`${count(data.jobs, "job")} in the last 14 days, at most ${amount(data.peak)} at once`);
-  if (data.declined) return card("Capacity", basis, h("div", { class: "card-body capacity" }, measured(data), h("p", { class: "quiet" }, data.check)));
-  // One cluster is a complete setup, so its page doesn't mention a second one.
-  const losses = pool.members.length > 1 ? data.losses.filter((loss) => loss.options.length || loss.verdict === "unknown") : [];
-  return card("Capacity", basis, h("div", { class: "card-body capacity" },
-    losses.map((loss) => h("section", {}, h("p", {}, sign(TONES[loss.verdict] ?? "idle"), " ", loss.sentence), limits(`Limits without ${loss.region}`, loss.options))),
-    h("section", {}, h("h3", {}, "A higher limit"), h("p", {}, data.limits_sentence), data.limits.length > 1 ? limits("Higher limits", data.limits) : null),
-    h("section", {}, h("h3", {}, "Warm runners"), h("p", {}, data.warm_sentence), warm(data.warm)),
-    h("section", {}, h("h3", {}, "Helm values"), data.values.length ? null : h("p", {}, "No change is suggested."),
-      data.values.map(({ cluster, key, value, reason }) => h("p", {}, command(`${key}: ${value}`), ` in ${cluster}, ${reason}.`)), h("p", { class: "quiet" }, data.warning)),
-    h("p", { class: "quiet" }, data.check)));
+/** Return the view of the whole fleet. */
+export function capacity() {
+  const since = Object.hasOwn(PERIODS, option("since")) ? option("since") : USUAL_PERIOD;
+  const head = heading("Capacity", "Which limits each pool needs, from a replay of its own jobs.", periods(since));
+  if (!enabled("history")) return [head, empty("History is not available on this server.")];
+  const { data, error } = resource(`/api/v1/capacity/fleet?since=${since}`, RELOAD_FLEET_SECONDS);
+  if (!data) return [head, waiting(error)];
+  return [
+    head,
+    card("Pools", null, data.pools.length ? poolList(data.pools) : empty("There are no pools.")),
+    data.regions.length ? card("If a region is lost", null, h("div", { class: "card-body capacity" },
+      data.regions.map(({ sentence, details }) => [h("p", {}, h("strong", {}, sentence)), h("ul", {}, details.map((text) => h("li", {}, text)))]),
+      h("p", { class: "quiet" }, withCode(data.cost_note)))) : null,
+  ];
 }
 
-function measured({ measured: waiting, within, percent: wanted }) {
-  if (!waiting) return null;
-  return h("p", {}, `With today's settings, ${percent(waiting.on_time)} started within ${span(within)} (objective: ${percent(wanted)}). `,
-    `The mean queue time was ${span(waiting.mean)}, and the p95 ${span(waiting.p95)}.`);
+/** Return the card on a pool's page. */
+export function poolCapacity(pool) {
+  if (!enabled("history")) return null;
+  const { data, error } = resource(`/api/v1/capacity?${new URLSearchParams({ pool: pool.name })}`, RELOAD_POOL_SECONDS);
+  return card("Capacity", h("a", { href: "/capacity" }, "All pools"), data ? answer(data, false) : waiting(error));
 }
 
-function label(value, { current }) {
-  return current ? h("strong", {}, `${value ?? "No limit"} (now)`) : value;
+function waiting(error) {
+  return h("p", { class: "sizing quiet" }, error ? `Can't load the capacity: ${error}.` : "Replaying the jobs. For a large fleet, this can take a minute or two…");
 }
 
-function onTime({ waiting, met }) {
-  return state([`${Math.floor(waiting.on_time)}%`, met ? "ok" : "bad"], met ? "Meets the objective" : "Misses the objective");
+function periods(chosen) {
+  return h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(PERIODS).map(([since, label]) =>
+    h("a", { href: withOptions({ since: since === USUAL_PERIOD ? "" : since }), "aria-current": since === chosen ? "true" : null }, label)));
 }
 
-function limits(name, options) {
-  return options.length ? h("div", { class: "figures-table optional-end" }, table(name, ["maxRunners", "On time", "Worst day", "p95", "Job-minutes", "Runner hours"], options.map((option) => [
-    label(option.max_runners, option), onTime(option), option.worst_day === null ? null : `${Math.floor(option.worst_day)}%`,
-    `~${span(option.waiting.p95)}`, amount(option.waiting.job_minutes), amount(option.runner_hours),
-  ]))) : null;
+/** The most helpful changes come first. The rest is folded, so that the regions stay in sight. */
+function poolList(pools) {
+  const lines = (some) => some.map((pool) => answer(pool, true));
+  const rest = pools.slice(POOLS_SHOWN);
+  const label = `${count(rest.length, "more pool")}, ${rest.filter((pool) => pool.change).length} with a suggested change`;
+  return [lines(pools.slice(0, POOLS_SHOWN)), rest.length ? fold("more-pools", label, () => lines(rest), { class: "sizing" }) : null];
 }
 
-function warm(options) {
-  const priced = options[0].cost !== null;
-  return h("div", { class: "figures-table" }, table("Warm runners", ["minRunners", "On time", "Mean wait", "Job-minutes", "Runner hours", ...(priced ? ["Cost"] : [])], options.map((option) => [
-    label(option.min_runners, option), onTime(option), `~${span(option.waiting.mean)}`, amount(option.waiting.job_minutes), amount(option.runner_hours),
-    ...(priced ? [money(option.cost)] : []),
-  ])));
+function answer(pool, inFleet) {
+  const summary = h("span", {}, sign(CHANGE_TONES[pool.change] ?? "idle"), " ", inFleet ? h("strong", {}, `${pool.pool}: `) : null, pool.summary);
+  if (!pool.losses.length) return h("p", { class: "sizing" }, summary);
+  return fold(`capacity/${pool.pool}`, summary, () => details(pool, inFleet), { class: "sizing" });
+}
+
+function details(pool, inFleet) {
+  // One cluster is a complete setup, so its own page doesn't mention a second one.
+  const losses = pool.losses.filter((loss) => (inFleet || loss.clusters.length) && (loss.one_cluster || pool.regions.includes(loss.region)));
+  return h("div", { class: "capacity" },
+    pool.values.map(({ cluster, key, value, reason }) => h("p", {}, command(`${key}: ${value}`), ` in ${cluster}, ${reason}.`)),
+    pool.values.length ? h("p", { class: "quiet" }, pool.warning) : null,
+    losses.map((loss) => [h("p", {}, sign(lossTone(loss)), " ", loss.sentence),
+      loss.options.every((row) => row.met) ? null : comparison(`Limits without ${loss.region}`, loss.options)]),
+    pool.declined ? null : [h("p", {}, pool.limits_sentence), comparison("Higher limits", pool.limits),
+      h("p", {}, pool.warm_sentence), comparison("Warm runners", pool.warm)],
+    h("p", { class: "quiet" }, `${pool.basis} ${pool.check} ${pool.provisional}`),
+    inFleet ? h("p", {}, h("a", { href: poolPath(pool.pool) }, `Show ${pool.pool}`)) : null);
+}
+
+/** A limit is good news only for clusters that have had so many runners. */
+function lossTone({ verdict, most_seen: seen, needed }) {
+  return verdict === "enough" && seen < needed ? "blind" : VERDICT_TONES[verdict] ?? "idle";
+}
+
+/** Return the rows and the columns that differ, as the command does; null if there is nothing to compare. */
+function comparison(name, options) {
+  const rows = options.filter((row) => row.differs);
+  if (rows.length < 2) return null;
+  const varies = (text) => new Set(rows.map(text)).size > 1;
+  const cost = rows[0].extra_cost === null ? ["Hours a week", (row) => signed(row.extra_hours, amount)] : ["Cost a week", (row) => signed(row.extra_cost, money)];
+  const [first, ...others] = [
+    ["maxRunners", (row) => row.max_runners ?? "No limit"],
+    ["minRunners", (row) => row.min_runners],
+    ["On time", (row) => `${Math.floor(row.waiting.on_time)} ${row.met}`, onTime],
+    ["Worst day", (row) => (row.worst_day === null ? null : `${Math.floor(row.worst_day)}%`)],
+    ["Queue time", (row) => signed(row.wait_change, (change) => `${amount(change)}%`)],
+    ...(varies((row) => row.min_runners) ? [cost] : []),
+  ].filter(([, text]) => varies(text)).map(([title, text, cell = text]) => ({ title, cell }));
+  return h("div", { class: "figures-table" }, table(name, [first, ...others].map(({ title }) => title), rows.map((row) =>
+    [row.current ? h("strong", {}, `${first.cell(row)} (now)`) : first.cell(row), ...others.map(({ cell }) => cell(row))])));
+}
+
+function signed(change, format) {
+  return change ? `${change > 0 ? "+" : "−"}${format(Math.abs(change))}` : "same";
+}
+
+function onTime({ waiting: { on_time: share }, met }) {
+  return state([`${Math.floor(share)}%`, met ? "ok" : "bad"], met ? "Meets the objective" : "Misses the objective");
 }

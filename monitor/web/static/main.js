@@ -3,6 +3,7 @@
 import { activity } from "./activity.js";
 import { followFragment, option, route, target } from "./address.js";
 import { connect, feed, redraw, silence } from "./api.js";
+import { capacity } from "./capacity.js";
 import { checklist } from "./checklist.js";
 import { clusters } from "./clusters.js";
 import { h, show } from "./dom.js";
@@ -13,8 +14,8 @@ import { disconnected, overall } from "./summary.js";
 import { tick } from "./time.js";
 import { usage } from "./usage.js";
 
-const VIEWS = { overview, pool, usage, incidents, incident, checklist, clusters, activity };
-const TABS = { overview: "Overview", usage: "Usage", incidents: "Incidents", checklist: "Checklist", clusters: "Clusters", activity: "Activity" };
+const VIEWS = { overview, pool, usage, capacity, incidents, incident, checklist, clusters, activity };
+const TABS = { overview: "Overview", usage: "Usage", capacity: "Capacity", incidents: "Incidents", checklist: "Checklist", clusters: "Clusters", activity: "Activity" };
 const PARENT = { pool: "overview", incident: "incidents" };
 const byId = (id) => document.getElementById(id);
 

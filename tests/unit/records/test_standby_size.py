@@ -14,8 +14,8 @@ def pool(eu, us, *, both_active=False, region="us", known=True):
     return Question("linux", [MemberLimits("eu", "eu", 0, eu), standby])
 
 
-def replayed(verdict, limit=4):
-    return [RegionLossDoc("eu", ["us"], verdict, limit, 30, 0, [])]
+def replayed(smallest, needed):
+    return [RegionLossDoc("eu", ["us"], "", 4, needed, 0, [], smallest=smallest)]
 
 
 @pytest.mark.parametrize(
@@ -27,14 +27,15 @@ def replayed(verdict, limit=4):
         (pool(60, 4, known=False), 21, [], None),
         (pool(60, 4, region="eu"), 21, [], ("eu", 4, 21, False)),
         (pool(10, 15, both_active=True), 21, [], ("us", 10, 21, False)),
-        (pool(60, 4), 2, replayed("too-small"), ("eu", 4, 30, True)),
-        (pool(60, 4), 21, replayed("enough"), None),
-        (pool(60, 4), 21, replayed("slow-starts"), ("eu", 4, 21, False)),
-        (pool(60, 4), 21, replayed("enough", limit=40), ("eu", 4, 21, False)),
-        (pool(60, 40), 21, replayed("too-small"), None),
+        (pool(60, 4), 2, replayed(24, 30), ("eu", 4, 30, True)),
+        (pool(60, 4), 21, replayed(3, 4), None),
+        (pool(60, 24), 50, replayed(24, 30), None),
+        (pool(60, 23), 2, replayed(24, 30), ("eu", 23, 30, True)),
+        (pool(60, 4), 21, replayed(None, 19), ("eu", 4, 19, False)),
+        (pool(60, 19), 21, replayed(None, 19), None),
     ],
 )
-def test_replay_of_todays_limit_decides_and_otherwise_the_peak(question, peak, losses, expected):
+def test_size_of_the_report_decides_and_otherwise_the_peak(question, peak, losses, expected):
     short = shortfall(question, peak, losses)
     assert (short and (short.fails, short.limit, short.needed, short.replayed)) == expected
 
