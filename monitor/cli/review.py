@@ -12,7 +12,7 @@ from monitor.model.capacity import CapacityDoc
 from monitor.model.fleet import Pool
 from monitor.model.settings import Settings
 from monitor.records.archive import Archive
-from monitor.records.capacity import Limits, question_for, rows_to_replay
+from monitor.records.capacity import Limits, ScaleSetSize, question_for, rows_by_pool
 from monitor.records.job_log import JobLog
 from monitor.records.review import review
 from monitor.records.schema import ReviewDoc
@@ -90,10 +90,11 @@ async def read_capacity(settings: Settings, seconds: float, name: str = "") -> l
         published, states, incidents = await store.published(), await store.pools(), await Archive(store).incidents()
         clusters = _clusters(published[1]) if published else {}
         docs = []
-        for pool in [fleet.pools[name]] if name else fleet.pools.values():
+        async for each, rows in rows_by_pool(JobLog(store), [name] if name else fleet.pools, now - seconds, now):
+            pool = fleet.pools[each]
             active = states[pool.name].active if pool.name in states else ()
             question = question_for(fleet, pool, _limits(pool, clusters), active, incidents)
-            docs.append(capacity(await rows_to_replay(JobLog(store), pool.name, now - seconds, now), question))
+            docs.append(capacity(rows, question))
         return docs
     finally:
         await store.close()
@@ -110,7 +111,9 @@ def _clusters(status: bytes) -> dict[str, ClusterDoc]:
 def _limits(pool: Pool, clusters: dict[str, ClusterDoc]) -> Limits:
     """Return the limits of a pool's scale sets as a status document has them."""
     return {
-        member.cluster: (scale_set.min_runners, scale_set.max_runners)
+        member.cluster: ScaleSetSize(
+            scale_set.min_runners, scale_set.max_runners, scale_set.runner_cpu, scale_set.runner_memory
+        )
         for member in pool.members
         if member.cluster in clusters
         for scale_set in clusters[member.cluster].scale_sets or ()

@@ -16,9 +16,9 @@ from monitor.model.ports import Store
 from monitor.model.shortfall import Shortfall
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import Archive
-from monitor.records.capacity import limits_in, question_for, rows_to_replay
+from monitor.records.capacity import ScaleSetSize, limits_in, question_for, rows_to_replay
 from monitor.records.job_log import JobLog
-from monitor.records.standby_size import by_failure, limited_standbys, peak_of, shortfall
+from monitor.records.standby_size import limited_standbys, peak_of, shortfall
 from monitor.replay.capacity import Question, capacity
 from monitor.replay.takeover import Present
 from monitor.web.background import in_background
@@ -29,6 +29,7 @@ HISTORY = 14 * DAY
 """The period that is replayed; the same as for ``report --capacity``."""
 
 REPLAY_EVERY = 6 * HOUR
+PROVISIONAL_FOR = HOUR
 RETRY_AFTER = 600.0
 
 REST = 60.0
@@ -42,12 +43,14 @@ class _Known:
     Attributes:
         limits: ``maxRunners`` by cluster as it was last read, so that an unreadable cluster resolves nothing.
         replayed_with: the ``limited_standbys`` of its last replay, which is repeated when they change.
+        log_read: the job log has been tried. Until then, the peak may contradict a size that the report has given.
     """
 
     limits: dict[str, int | None] = field(default_factory=dict)
     peak: Range | None = None
     replay: CapacityDoc | None = None
     replayed_with: object = None
+    log_read: bool = False
     due_at: float = -math.inf
 
 
@@ -63,12 +66,11 @@ class StandbyWatch:
     def shortfalls(self, present: Present) -> Mapping[str, Shortfall]:
         """Return the shortfalls by pool, and start a replay if one is due."""
         self._pools = {name: self._pools.get(name) or _Known() for name in present.fleet.pools}
-        found = (
-            self._shortfall(present, pool)
-            for pool in present.fleet.pools.values()
-            if len(pool.members) > 1 and pool.can_fail_over
-        )
-        return {short.pool: short for short in found if short is not None}
+        pools = [pool for pool in present.fleet.pools.values() if len(pool.members) > 1 and pool.can_fail_over]
+        # The pool that has been due the longest gets the next replay.
+        by_turn = sorted(pools, key=lambda pool: self._pools[pool.name].due_at)
+        found = {pool.name: self._shortfall(present, pool) for pool in by_turn}
+        return {pool.name: short for pool in pools if (short := found[pool.name]) is not None}
 
     async def close(self) -> None:
         """End a running replay."""
@@ -81,13 +83,15 @@ class StandbyWatch:
         flows = {each.cluster: flow for each in pool.members if (flow := present.assessment.flows.get(each.name))}
         known.limits |= {cluster: flow.limit for cluster, flow in flows.items() if flow.installed_as}
         known.peak = ranged(known.peak, peak_of(list(flows.values())), now, DAY)
-        limits = {cluster: (0, limit) for cluster, limit in known.limits.items()}
+        limits = {cluster: ScaleSetSize(0, limit) for cluster, limit in known.limits.items()}
         question = question_for(present.fleet, pool, limits, state.active if state else ())
         standbys = list(limited_standbys(question))
         busy = (self._task is not None and not self._task.done()) or 0 <= now - self._started_at < REST
         if standbys and not busy and (now >= known.due_at or standbys != known.replayed_with):
             self._started_at, known.due_at, known.replayed_with = now, now + REPLAY_EVERY, standbys
             self._task = asyncio.create_task(self._replay(present, pool, question, known))
+        if not known.log_read:
+            return None
         if known.replay is None:
             return shortfall(question, known.peak.high)
         return shortfall(question, max(known.peak.high, known.replay.peak), known.replay.losses)
@@ -97,11 +101,15 @@ class StandbyWatch:
         try:
             rows = await rows_to_replay(JobLog(self._store), pool.name, now - HISTORY, now)
             if not rows:
-                known.replay = None
+                known.replay, known.due_at = None, now + PROVISIONAL_FOR
                 return
             limits, active = limits_in(pool, present.snapshot.clusters), [member.cluster for member in today.active]
             question = question_for(present.fleet, pool, limits, active, await Archive(self._store).incidents())
-            known.replay = await in_background(partial(capacity, rows, by_failure(question), only_losses=True))
+            known.replay = await in_background(partial(capacity, rows, question, only_losses=True))
+            if known.replay.provisional or not known.replay.losses:
+                known.due_at = now + PROVISIONAL_FOR
         except MonitorError as error:
             log.info("failed to read the job log for a replay", pool=pool.name, reason=str(error))
             known.due_at = now + RETRY_AFTER
+        finally:
+            known.log_read = True

@@ -211,6 +211,7 @@ class ScaleSet:
         uid: of the object; unique across clusters.
         labels: ``spec.runnerScaleSetLabels`` (ARC 0.14), which jobs may use in addition to its name.
         runner_image: image of container ``runner`` in its pod template; empty if there is none.
+        runner_cpu: cores that its pod template requests, and ``runner_memory`` bytes; None if it requests none.
         namespace_deleting: whether its namespace is being deleted; None unless it is ``deleting`` and that was read.
         controller_error: from the controller's log, why it doesn't register the scale set or create its runners.
     """
@@ -234,6 +235,8 @@ class ScaleSet:
     runner_image: str = ""
     namespace_deleting: bool | None = None
     controller_error: str = ""
+    runner_cpu: float | None = None
+    runner_memory: float | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -284,6 +284,8 @@ def _scale_sets(observation: ClusterObservation | None) -> list[ScaleSetDoc] | N
             version=item.version,
             min_runners=item.min_runners,
             max_runners=item.max_runners,
+            runner_cpu=item.runner_cpu,
+            runner_memory=item.runner_memory,
         )
         for item in observation.scale_sets
     ]

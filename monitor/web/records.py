@@ -15,7 +15,7 @@ from starlette.responses import PlainTextResponse, Response
 from starlette.routing import Route
 
 from monitor.config.units import parse_duration
-from monitor.model.capacity import CapacityDoc
+from monitor.model.capacity import CapacityDoc, FleetCapacityDoc
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Pool
 from monitor.model.job_log import JobFilter, Outcome
@@ -23,22 +23,24 @@ from monitor.model.ports import Clock, Store
 from monitor.model.records import KEPT_DAYS
 from monitor.model.text import DAY
 from monitor.records.archive import Archive
-from monitor.records.capacity import limits_in, question_for, rows_to_replay
+from monitor.records.capacity import limits_in, question_for, rows_by_pool, rows_to_replay
 from monitor.records.job_list import JobsDoc, list_jobs
 from monitor.records.job_log import JobLog
 from monitor.records.overview import incident_doc
 from monitor.records.review import review
 from monitor.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
 from monitor.records.series import RANGES, incidents_since, series
-from monitor.replay.capacity import capacity
+from monitor.replay.capacity import Question, capacity
+from monitor.replay.capacity_fleet import fleet_capacity
 from monitor.web.background import in_background
 from monitor.web.publisher import Published, Publisher
 
 INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"
 SERIES, REPORT = "/api/v1/series", "/api/v1/report"
 JOBS, CAPACITY = "/api/v1/jobs", "/api/v1/capacity"
+FLEET_CAPACITY = "/api/v1/capacity/fleet"
 
-TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc, JobsDoc, CapacityDoc)
+TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc, JobsDoc, CapacityDoc, FleetCapacityDoc)
 """The response types of these paths."""
 
 MOST_REPORTS, MOST_CHARTS = 4, 32
@@ -103,6 +105,12 @@ class _Answers:
             self._cached = dict([*others[1 - self._most :], (key, (now, encoded))])
             return encoded
 
+    def sharing_turns(self, most: int) -> "_Answers":
+        """Return a cache of another size whose answers take turns with these, so that their memory doesn't add up."""
+        other = _Answers(self._clock, self._seconds, most)
+        other._queue = self._queue
+        return other
+
     def _fresh(self, key: Hashable) -> msgspec.Raw | None:
         made_at, answer = self._cached.get(key, (0.0, None))
         return answer if 0 <= self._clock.now() - made_at < self._seconds else None
@@ -118,6 +126,7 @@ class RecordsApi:
         self._charts, self._job_lists = _Queue(MOST_CHARTS), _Queue(MOST_CHARTS)
         self._reports = _Answers(clock, REPORT_CACHED_FOR, _CACHED_REPORTS)
         self._capacities = _Answers(clock, CAPACITY_CACHED_FOR, _CACHED_CAPACITIES)
+        self._fleets = self._capacities.sharing_turns(_CACHED_REPORTS)
 
     def routes(self) -> list[Route]:
         """Return the routes."""
@@ -128,6 +137,7 @@ class RecordsApi:
             REPORT: self._report,
             JOBS: self._jobs,
             CAPACITY: self._capacity,
+            FLEET_CAPACITY: self._fleet_capacity,
         }
         return [Route(path, self._endpoint(handler)) for path, handler in handlers.items()]
 
@@ -199,10 +209,7 @@ class RecordsApi:
 
     async def _capacity(self, request: Request, published: Published) -> msgspec.Raw:
         period, pool, log = self._period(request, "14d"), _pool(request, published), JobLog(self._with_store())
-        state, limits = published.pools.get(pool.name), limits_in(pool, published.clusters)
-        question = question_for(
-            published.fleet, pool, limits, state.active if state else (), published.records.incidents
-        )
+        question = _question(published, pool)
 
         async def build(now: float) -> CapacityDoc:
             rows = await rows_to_replay(log, pool.name, now - period, now)
@@ -210,6 +217,18 @@ class RecordsApi:
 
         # New limits, a switch or a new objective make a new answer at once.
         return await self._capacities.get((period, pool.name, pool.policy, *question.members), build)
+
+    async def _fleet_capacity(self, request: Request, published: Published) -> msgspec.Raw:
+        period, log, pools = self._period(request, "14d"), JobLog(self._with_store()), published.fleet.pools
+        questions = {name: _question(published, pool) for name, pool in pools.items()}
+
+        async def build(now: float) -> FleetCapacityDoc:
+            found = rows_by_pool(log, pools, now - period, now)
+            docs = [await in_background(partial(capacity, rows, questions[name])) async for name, rows in found]
+            return fleet_capacity(docs)
+
+        settings = ((name, pool.policy, *questions[name].members) for name, pool in pools.items())
+        return await self._fleets.get((period, *settings), build)
 
     def _with_store(self) -> Store:
         if self._store is None:
@@ -222,6 +241,11 @@ class RecordsApi:
         if not _SINCE.fullmatch(since):
             raise _RefusedError(400, "since must be a duration such as 12h or 7d (at most 999m, 999h or 99d)")
         return parse_duration(since)
+
+
+def _question(published: Published, pool: Pool) -> Question:
+    state, limits = published.pools.get(pool.name), limits_in(pool, published.clusters)
+    return question_for(published.fleet, pool, limits, state.active if state else (), published.records.incidents)
 
 
 def _pool(request: Request, published: Published) -> Pool:
@@ -265,8 +289,9 @@ def _job_filter(request: Request, now: float) -> JobFilter:
     return JobFilter(since, until, pool, repository, Outcome(outcome) if outcome else None)
 
 
-def paths(incidents: Any, incident: Any, of_pool: Any, report: Any, jobs: Any, of_capacity: Any) -> dict[str, Any]:
+def paths(*schemas: Any) -> dict[str, Any]:
     """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
+    incidents, incident, of_pool, report, jobs, of_capacity, of_fleet = schemas
     bad_since = {"400": "since is not a valid duration"}
     invalid = {"400": "a parameter is invalid"}
     busy = {"429": "too many requests are waiting; retry after the seconds in Retry-After"}
@@ -321,6 +346,13 @@ def paths(incidents: Any, incident: Any, of_pool: Any, report: Any, jobs: Any, o
             of_capacity,
             [pool | {"required": True}, _since("14d")],
             bad_since | {"404": "pool not found, or history is not available on this server"} | busy,
+        ),
+        FLEET_CAPACITY: _get(
+            "fleetCapacity",
+            "The capacity of all pools, and what the loss of each region takes; cached for ten minutes",
+            of_fleet,
+            [_since("14d")],
+            bad_since | {"404": "history is not available on this server"} | busy,
         ),
     }
 

@@ -96,12 +96,16 @@ class TemplateContainer(Wire, frozen=True):
 
     name: str = ""
     image: str | None = None
+    resources: object = None  # only reports read it, so an odd value must not hide the scale set
+    restart_policy: str | None = None
 
 
 class TemplateSpec(Wire, frozen=True):
     """``spec`` of a pod template."""
 
     containers: list[TemplateContainer] | None = None
+    init_containers: list[TemplateContainer] | None = None
+    resources: object = None
 
 
 class Template(Wire, frozen=True):

@@ -22,6 +22,7 @@ from monitor.model.kubernetes import (
 from monitor.observe.kubernetes import api_types
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.listener_log import read_termination
+from monitor.observe.kubernetes.pod_requests import requested
 from monitor.system.log import clean, clean_name
 
 T = TypeVar("T")
@@ -196,6 +197,8 @@ def _scale_set(source: api_types.AutoscalingRunnerSet, _: float) -> ScaleSet:
         version=same(metadata.label(_VERSION_LABEL)),
         min_runners=spec.min_runners or 0,
         max_runners=spec.max_runners,
+        runner_cpu=requested(spec.template, "cpu"),
+        runner_memory=requested(spec.template, "memory"),
         deleting=metadata.deletion_timestamp is not None,
         release=same(metadata.annotation(_RELEASE)),
         uid=clean(metadata.uid),

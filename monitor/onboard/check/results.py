@@ -329,7 +329,7 @@ class Surroundings:
         web: whether the web address is free, or used by the daemon itself.
         in_pod: this process runs in a Kubernetes cluster.
         states_beside: names of other stores in the namespace, if the configured one is empty.
-        small_standbys: the running daemon's item on standbys that are too small; None if there is no such item.
+        small_standbys: the running daemon's items on standbys that are too small; None if no daemon runs.
     """
 
     status_page: StatusObservation | None = None
@@ -338,7 +338,7 @@ class Surroundings:
     web: Tried = NOT_TRIED
     in_pod: bool = False
     states_beside: tuple[str, ...] = ()
-    small_standbys: ChoreDoc | None = None
+    small_standbys: tuple[ChoreDoc, ...] | None = None
 
 
 @dataclass(frozen=True, slots=True)

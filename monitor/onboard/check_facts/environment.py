@@ -196,7 +196,7 @@ async def surroundings(settings: Settings, clock: Clock, seams: Seams) -> Surrou
     )
 
 
-async def _small_standbys(settings: Settings, clock: Clock) -> ChoreDoc | None:
+async def _small_standbys(settings: Settings, clock: Clock) -> tuple[ChoreDoc, ...] | None:
     """Return what a running daemon's checklist says about the size of standbys. Raises the store's errors."""
     if settings.store.kubernetes is not None:
         store = open_store(settings.store, settings.fleet.timing, clock, must_exist=True)
@@ -213,7 +213,7 @@ async def _small_standbys(settings: Settings, clock: Clock) -> ChoreDoc | None:
         overview = decode(found[1]).overview
     except msgspec.DecodeError:
         return None
-    return next((chore for chore in overview.checklist if chore.code == STANDBY_TOO_SMALL), None) if overview else None
+    return tuple(chore for chore in overview.checklist if chore.code == STANDBY_TOO_SMALL) if overview else None
 
 
 async def _page(settings: Settings, clock: Clock, seams: Seams, limit: float) -> StatusObservation | None:

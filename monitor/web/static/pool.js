@@ -1,7 +1,7 @@
 // The view of one pool: key figures, charts, what a failover would do, and its clusters.
 
 import { allSwitches } from "./activity.js";
-import { capacity } from "./capacity.js";
+import { poolCapacity } from "./capacity.js";
 import { h } from "./dom.js";
 import { evidence, findings } from "./evidence.js";
 import { closed, openIncidents, pastIncidents } from "./incidents.js";
@@ -33,11 +33,11 @@ export function pool(status, name) {
     mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
     notices(status, name),
     keyFigures(item, row),
+    poolCapacity(item),
     poolCharts(name, alone),
     card("Clusters", null, members(item)),
     alone ? problems(item) : card("Failover", null, h("div", { class: "card-body" }, failover(item))),
     poolJobs(name),
-    capacity(item),
     switches.length ? card("Recent switches", null, switches.map(switchEntry)) : null,
     past.length ? card("Resolved incidents", null, pastIncidents(past)) : null,
   ];

@@ -67,7 +67,8 @@ def site(request, tmp_path_factory):
     [
         ("week", "", ["Last 7 days", "Runner hours"]),
         ("usage", "usage", ["Idle and starting runners", "Image and start: Use a smaller runner image"]),
-        ("capacity", "pools/{pool}", ["is too small", "maxRunners: ", HOSTILE, "at maxRunners"]),
+        ("capacity", "pools/{pool}", ["Raise maxRunners to", HOSTILE, "at maxRunners"]),
+        ("fleet-capacity", "capacity", ["Raise maxRunners to", "Kept cold"]),
     ],
 )
 def test_view_has_its_answer_fits_and_is_accessible(browser, site, view, path, texts):
@@ -95,12 +96,28 @@ def test_pool_and_grouping_are_in_the_address(browser, site):
     page.close()
 
 
-def test_second_pool_gets_no_advice_on_a_standby(browser, site):
-    """Of two pools, it has one cluster. Of 60, it has too few jobs."""
+def test_capacity_is_one_click_from_the_overview_and_fits_a_phone(browser, site):
+    page = visit(browser, site, "")
+    page.get_by_role("navigation", name="Views").get_by_role("link", name="Capacity").click()
+    page.locator("summary", has_text=f"{site.pools[0]}: Raise").first.click()
+    expect(page.get_by_role("group", name="Warm runners")).to_contain_text("a week")
+    SCREENSHOTS.mkdir(parents=True, exist_ok=True)
+    for width in (1280, 390):
+        page.set_viewport_size({"width": width, "height": 1500})
+        page.screenshot(path=SCREENSHOTS / f"capacity-unfolded-{len(site.pools)}-pools-{width}.png")
+        cut = "all => all.filter(one => one.scrollWidth > one.clientWidth).map(one => one.ariaLabel)"
+        assert page.locator(".scroll, .tabs").evaluate_all(cut) == []
+    page.close()
+
+
+def test_only_a_pool_with_a_standby_gets_advice_on_one(browser, site):
+    """Of two pools, it has one cluster. Of 60, it has a standby and few jobs."""
     page = visit(browser, site, f"pools/{site.pools[1]}")
     card = page.get_by_role("region", name="Capacity")
-    expect(card).to_contain_text("Warm runners" if len(site.pools) == 2 else "No advice yet")
-    assert not any(word in card.inner_text().lower() for word in ("fail", "standby", "second cluster"))
+    card.locator("summary").click()
+    expect(card).to_contain_text("minRunners" if len(site.pools) == 2 else "The size is provisional")
+    words = card.inner_text().lower()
+    assert any(word in words for word in ("fail", "standby", "second cluster")) == (len(site.pools) > 2)
     words = page.locator("main").inner_text().lower()
     assert any(word in words for word in ("failover", "standby", "overflow")) == (len(site.pools) > 2)
     page.close()

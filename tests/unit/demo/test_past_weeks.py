@@ -28,5 +28,7 @@ async def test_history_passes_the_check_of_capacity_and_agrees_with_its_samples(
     members = [MemberLimits("eu-west", "eu", 0, 20, active=True), MemberLimits("us-east", "us", 0, 20, active=False)]
     answer = capacity(rows, Question("linux", members), only_losses=True)
     assert not answer.declined, answer.check
-    assert "us-east is big enough" in answer.losses[0].sentence  # the demo ends with "All pools are healthy"
+    assert (
+        "us-east is big enough if it gets nodes" in answer.losses[0].sentence
+    )  # the demo ends with "All pools are healthy"
     assert sum(sample.succeeded + sample.failed for sample in samples) == len(rows)

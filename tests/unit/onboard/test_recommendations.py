@@ -82,7 +82,8 @@ CHORE = ChoreDoc(STANDBY_TOO_SMALL, "ticket", "", "", ["linux"], "A replay needs
         (60, 21, None, []),
         (4, 0, None, [("pass", "maxRunners is 4 in west, but 60 in east.")]),
         (4, 21, None, [("warn", "maxRunners is 4 in west, and linux has needed 21 runners at once.")]),
-        (4, 0, CHORE, [("warn", "A replay needs 30.")]),
+        (4, 0, (CHORE,), [("warn", "A replay needs 30.")]),
+        pytest.param(18, 21, (), [], id="the daemon finds a limit below the peak enough"),
     ],
 )
 def test_small_standby_is_a_hint_until_the_load_shows_that_it_is_too_small(limit, desired, chore, expected):

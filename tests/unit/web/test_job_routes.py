@@ -86,6 +86,17 @@ async def test_capacity_follows_a_changed_limit_at_once(http):
     assert verdicts == ["enough", "too-small"]
 
 
+async def test_fleet_capacity_has_each_pools_answer_and_the_requests_of_its_pods(http):
+    status = samples.all_healthy()
+    west = status.snapshot.clusters["west-1"]
+    west = replace(west, scale_sets=tuple(replace(one, runner_cpu=2.0) for one in west.scale_sets))
+    clusters = {**status.snapshot.clusters, "west-1": west}
+    publish(http.publisher, replace(status, snapshot=replace(status.snapshot, clusters=clusters)))
+    fleet, pool = [(await http.get(path)).json() for path in ("/capacity/fleet", f"/capacity?pool={POOL}")]
+    assert fleet["pools"][0] == pool
+    assert fleet["regions"][0]["cpu"] == 2 * pool["losses"][0]["needed"]
+
+
 async def test_calculation_ends_when_its_request_is_cancelled():
     began, ended = threading.Event(), threading.Event()
 
