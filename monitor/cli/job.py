@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 import msgspec
 import typer
 
+from monitor.assess import Memory, assess
 from monitor.assess.matching import group_of
 from monitor.cli.check import select_targets
 from monitor.cli.options import (
@@ -30,13 +31,15 @@ from monitor.cli.status_source import Remote, ask_about_job, newest_here, open_s
 from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.daemon.job_lookup import connections_for, reading_access, unread_members
+from monitor.discover.pools import after_one_poll
 from monitor.explain.finished_job import LoggedJob, with_log
 from monitor.explain.job_options import installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import is_hosted, missing_labels
+from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
-from monitor.model.github import Job, folded
+from monitor.model.github import GitHubObservation, Job, JobRouting, folded
 from monitor.model.job_place import ClusterReading, JobPlace, JobReading, MemberRecord, RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.ports import Clock
@@ -45,14 +48,16 @@ from monitor.model.signal import Answer
 from monitor.model.text import quoted
 from monitor.model.urls import GitHubUrl, JobAddress
 from monitor.observe.github.auth import GhToken
-from monitor.observe.github.job_reader import JobReader
+from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.job_reader import SEARCH_AFTER, JobReader
+from monitor.observe.github.probe import RestProbe
 from monitor.observe.github.runs_api import job_path, run_path
 from monitor.observe.github.user_token import LOOPBACK, user_token
 from monitor.observe.kubernetes.probe import KubernetesProbe
-from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
-from monitor.onboard.discovery_report import Discovery
+from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of
 from monitor.onboard.draft import FoundCluster, draft
 from monitor.onboard.names import short_names
+from monitor.onboard.one_reading import diagnose
 from monitor.records.logged_job import logged_job
 from monitor.status.job_evidence import published_records
 from monitor.system.paths import find_config
@@ -98,14 +103,15 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
     """
     timing = Timing()
     address, access, login = await _login(address, sources, clock, seams)
-    client = seams.github(access, timing, clock, login)
+    # The Actions service needs a registration token, and this command writes nothing.
+    client = seams.github(replace(access, actions_service=False), timing, clock, login)
     reader = JobReader(client, access.url, clock)
     probes = {name: seams.cluster(one, timing, clock) for name, one in sources.clusters.items()}
     try:
-        reading, place = await _locate(reader, address, probes, sources, clock)
+        reading, place = await _locate(reader, client, address, probes, sources, clock)
         if place.stuck and reading.job and await reader.has_moved_on(reading.job):
             # It started or ended between the reads of GitHub and of the clusters.
-            reading, place = await _locate(reader, address, probes, sources, clock)
+            reading, place = await _locate(reader, client, address, probes, sources, clock)
         logged = await _logged(sources.settings, reading.job) if sources.settings else None
         return reading, with_log(place, reading, logged, clock.now())
     finally:
@@ -127,11 +133,16 @@ async def _logged(settings: Settings, job: Job | None) -> LoggedJob | None:
 
 
 async def _locate(
-    reader: JobReader, address: JobAddress, probes: Mapping[str, KubernetesProbe], sources: Sources, clock: Clock
+    reader: JobReader,
+    client: GitHubClient,
+    address: JobAddress,
+    probes: Mapping[str, KubernetesProbe],
+    sources: Sources,
+    clock: Clock,
 ) -> tuple[JobReading, JobPlace]:
     """Read GitHub first, so that the clusters are not queried for a job that does not exist."""
     reading = await reader.read(address)
-    clusters = await _clusters(probes, sources, reading, clock)
+    clusters = await _clusters(probes, client, sources, reading, clock)
     job, sets = reading.job, [one.scale_set for one in clusters.scale_sets]
     names = {group_of(one) for one in sets if not missing_labels(job, one)} if job and job.status == "queued" else ()
     if names:
@@ -143,7 +154,7 @@ async def _locate(
 
 
 async def _clusters(
-    probes: Mapping[str, KubernetesProbe], sources: Sources, reading: JobReading, clock: Clock
+    probes: Mapping[str, KubernetesProbe], client: GitHubClient, sources: Sources, reading: JobReading, clock: Clock
 ) -> ClusterReading:
     """Return what the clusters show of the job."""
     job = reading.job
@@ -156,16 +167,18 @@ async def _clusters(
     trace = next((one.trace for one in found.values() if one.trace), None)
     seen = {name: seen for name, one in found.items() if (seen := one.observation) and seen.scale_sets is not None}
     seen = {name: one for name, one in seen.items() if name not in duplicates_of(seen)}
-    judged = Discovery({}, seen, {}, settings=_settings(seen, sources))
-    if job.status == "queued" and seen:
-        judged = await judge(judged, {name: probes[name] for name in seen}, clock, lambda _: None)
+    settings, latest, assessment = _settings(seen, sources), seen, None
+    if job.status == "queued" and seen and settings:
+        github = await _poll_github(client, settings, seen, reading, job, clock)
+        result = await diagnose(settings.fleet, seen, github, probes, clock)
+        latest, assessment = dict(result.clusters), result.assessment
     commands = {name: _kubectl(access) for name, access in sources.clusters.items()}
-    fleet = judged.settings.fleet if judged.settings else None
+    fleet = settings.fleet if settings else None
     scale_sets = [
         installed
-        for name, newest in judged.clusters.items()
+        for name, newest in latest.items()
         for installed in installed_in(
-            replace(newest, runner_jobs=seen[name].runner_jobs), commands[name], fleet, judged.assessment
+            replace(newest, runner_jobs=seen[name].runner_jobs), commands[name], fleet, assessment
         )
     ]
     silent = tuple(name for name, one in found.items() if one.silent)
@@ -173,12 +186,35 @@ async def _clusters(
         scale_sets = [replace(installed, member="") for installed in scale_sets]
     else:
         for name in (name for name in unread if name not in seen):
-            scale_sets += unread_members(
-                job, name, sources.settings, judged.assessment, commands[name], silent=name in silent
-            )
+            scale_sets += unread_members(job, name, sources.settings, assessment, commands[name], silent=name in silent)
         silent = ()
     readable = tuple(name for name in found if name not in unread and (name in seen or not seen))
     return ClusterReading(readable, with_records(scale_sets, sources.records), unread, silent, trace)
+
+
+async def _poll_github(
+    client: GitHubClient,
+    settings: Settings,
+    seen: Mapping[str, ClusterObservation],
+    reading: JobReading,
+    job: Job,
+    clock: Clock,
+) -> dict[str, GitHubObservation]:
+    """Poll GitHub as the daemon does, for the pools that may take a late job, and with its repository as sentinel."""
+    fleet, now, address = settings.fleet, clock.now(), JobAddress.parse(reading.run.url)
+    if address is None or now - job.created_at < SEARCH_AFTER:
+        return {}
+    labels = assess(Memory(), Snapshot(now, ObserverObservation(now, None), seen, {}), fleet, {}, now)[1].labels
+    names = JobRouting.of(fleet.pools.values(), labels).candidates(job.labels).pools
+    polled = {}
+    for access in connections_for(address, tuple(settings.connections.values())):
+        if pools := tuple(
+            pool for pool in fleet.pools.values() if pool.name in names and pool.connection == access.name
+        ):
+            own = replace(access, sentinel_repositories=(job.repository,))
+            polled[access.name] = await RestProbe(own, client, pools, clock, fleet.timing).poll(labels)
+    # A developer's token may not list runners. That is no problem of the fleet.
+    return {name: observation for name, observation in polled.items() if observation.signal.answer is Answer.OK}
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,7 +258,7 @@ def _without_arc(seen: ClusterObservation) -> bool:
 def _settings(read: Mapping[str, ClusterObservation], sources: Sources) -> Settings | None:
     """Return the configuration, or one drafted for the scale sets; None if there are none."""
     if sources.settings is not None and not sources.contexts:
-        return sources.settings
+        return after_one_poll(sources.settings, read) if sources.settings.discovery.enabled else sources.settings
     found = [
         FoundCluster(name, sources.clusters[name].context, tuple(s for s in seen.scale_sets or () if not s.deleting))
         for name, seen in read.items()

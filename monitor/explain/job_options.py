@@ -4,9 +4,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+from monitor.assess.diagnosis import cause_of_queue
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
 from monitor.assess.rule import DELETE_DEAD, REMOVE_IDLE, delete_dead
+from monitor.assess.rules.capacity import ALL_BUSY
+from monitor.assess.rules.jobs import UNEXPLAINED
+from monitor.assess.rules.listener_exits import LISTENER_CRASH_LOOP
+from monitor.assess.rules.runners import RUNNERS_PENDING, SLOTS_LOST
 from monitor.assess.runner_causes import cause, controller_cause, main_trouble, short_cause
 from monitor.assess.stranding import Alternative, Holding
 from monitor.explain.job_routing import Refusal, refusal
@@ -32,6 +37,9 @@ from monitor.model.verdict import Assessment, Health
 _PROGRESS = frozenset({SCALING_UP, PULLING})
 _STARTING = frozenset({"", CREATING})
 
+_ABOUT_PODS = frozenset({RUNNERS_PENDING.code, SLOTS_LOST.code})
+"""Findings that are told by the pods' own reason, which is newer and has no counts of other people's jobs."""
+
 RAN_RECENTLY = 3600.0
 """A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
 
@@ -41,7 +49,7 @@ class Condition(Enum):
 
     READY: nothing is wrong, and no runner is missing. REQUESTED: ARC has not created the missing ones yet.
     IDLE: it has runners, and none of them gets a job. SHORT: some runners do not start, but jobs do.
-    FAILED: no runner starts.
+    IMPAIRED: its counts show nothing, but a finding does. FAILED: no runner starts.
     """
 
     READY = auto()
@@ -49,6 +57,7 @@ class Condition(Enum):
     REQUESTED = auto()
     PROGRESSING = auto()
     FULL = auto()
+    IMPAIRED = auto()
     IDLE = auto()
     SHORT = auto()
     FAILED = auto()
@@ -92,10 +101,28 @@ def prospects(
         if not job.labels or folded(job.labels) & folded((scale_set.scale_set_name, *scale_set.labels)):
             active = (other.completed_at or other.started_at or 0.0 for other in _ran_in(reading, scale_set))
             active_at = max((installed.started_at or 0.0, *active))
-            found.append(_prospect(installed, refusal(reading, job, installed), active_at, limits, now))
+            found.append(_diagnosed(_prospect(installed, refusal(reading, job, installed), active_at, limits, now)))
     admitted = sorted((one for one in found if one.refusal is None), key=lambda one: one.condition.value)
     refused = (one for one in found if one.refusal)
     return [*admitted, *sorted(refused, key=lambda one: not _ran_in(reading, one.installed.scale_set))]
+
+
+def _diagnosed(prospect: Prospect) -> Prospect:
+    """Return a prospect with the cause that the rules name. Its own is from the counts, before any rule applies."""
+    fault = prospect.installed.fault
+    if fault is None or fault.stops or fault.code in {ALL_BUSY.code, UNEXPLAINED.code}:
+        return prospect
+    if prospect.trouble is not None and fault.code in _ABOUT_PODS:
+        return prospect
+    # A listener that is being upgraded is not why a job waits for a busy runner or a new node.
+    if (
+        prospect.condition in {Condition.FULL, Condition.PROGRESSING}
+        and fault.code == LISTENER_CRASH_LOOP.code
+        and prospect.installed.listens
+    ):
+        return replace(prospect, installed=replace(prospect.installed, fault=None))
+    condition = prospect.condition if prospect.condition in {Condition.SHORT, Condition.FAILED} else Condition.IMPAIRED
+    return replace(prospect, condition=condition, cause=fault.sentence.rstrip("."))
 
 
 def _prospect(
@@ -136,11 +163,8 @@ def _failure(installed: InstalledScaleSet, stuck: RunnerTrouble | None) -> str:
         return "the cluster is unreachable"
     if installed.scale_set.max_runners == 0:
         return "maxRunners is 0"
-    # That finding counts jobs, which a job's owner does not need, and may be older than the pods' reason.
-    if installed.fault and installed.fault.code == "RunnersPending" and stuck:
-        return cause(stuck)
-    if installed.fault:
-        return installed.fault.sentence.rstrip(".")
+    if (fault := installed.fault) and fault.stops:
+        return cause(stuck) if stuck and fault.code in _ABOUT_PODS else fault.sentence.rstrip(".")
     if installed.listens is False:
         return controller_cause(installed.scale_set) or "the listener that receives jobs from GitHub is not running"
     return ""
@@ -231,7 +255,7 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     installed, trouble = prospect.installed, prospect.trouble
     scale_set, team = installed.scale_set, "Ask the platform team to investigate with:"
     home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
-    if installed.fault and (steps := installed.fault.remedy):
+    if installed.fault and prospect.condition is not Condition.FULL and (steps := installed.fault.remedy):
         return (team, *steps) if is_command(steps[0]) else steps
     if installed.silent:
         return (f"Notify the platform team that cluster {installed.cluster} is down.",)
@@ -244,7 +268,7 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
         return "Ask the platform team to replace the idle runners (running jobs are not affected):", command
     waits_for_pod = trouble is not None and trouble.reason in {NO_POD, CONTROLLER_SLOW}
     if waits_for_pod or scale_set.controller_error or prospect.condition is Condition.REQUESTED:
-        return _controller_log(installed, team)
+        return controller_log(installed, team)
     if trouble is None:
         return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
     if trouble.reason in DEAD_RUNNER:
@@ -262,7 +286,8 @@ def listener_log(installed: InstalledScaleSet) -> tuple[str, ...]:
     return "Ask the platform team to look for assigned jobs in the listener's log:", command
 
 
-def _controller_log(installed: InstalledScaleSet, introduction: str) -> tuple[str, ...]:
+def controller_log(installed: InstalledScaleSet, introduction: str) -> tuple[str, ...]:
+    """Return how to read the log of a scale set's controller."""
     if (controller := installed.controller) is None:
         return ("Ask the platform team to check the log of the ARC controller.",)
     where = f"{installed.kubectl} -n {quoted(controller.namespace)}"
@@ -341,6 +366,9 @@ def _listens(seen: ClusterObservation, scale_set: ScaleSet) -> bool | None:
 
 
 def fault_of(member: Member, assessment: Assessment) -> Fault | None:
-    """Return the first finding that reports that a member, or its cluster, has failed."""
-    failed = (finding for finding in assessment.member(member.name).findings if finding.health is Health.FAILED)
-    return next((Fault.of(finding.code, finding.sentence, finding.hints) for finding in failed), None)
+    """Return the finding that holds up a member's jobs, or else the one by which it has failed."""
+    findings = assessment.member(member.name).findings
+    failed = next((finding for finding in findings if finding.health is Health.FAILED), None)
+    if (named := cause_of_queue(findings) or failed) is None:
+        return None
+    return Fault.of(named.code, named.sentence, named.hints, (fact.text for fact in named.evidence), stops=bool(failed))

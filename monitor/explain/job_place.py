@@ -16,7 +16,16 @@ from monitor.assess.runner_causes import cause, short_cause
 from monitor.assess.stranding import Holding, StrandingState
 from monitor.explain.finished_job import MORE_MEMORY
 from monitor.explain.job_holds import LONG_QUEUE, explain_hold
-from monitor.explain.job_options import Condition, Prospect, candidates, is_temporary, listener_log, prospects, remedy
+from monitor.explain.job_options import (
+    Condition,
+    Prospect,
+    candidates,
+    controller_log,
+    is_temporary,
+    listener_log,
+    prospects,
+    remedy,
+)
 from monitor.explain.job_routing import Obstacle, is_hosted, is_registered, missing_labels, runner_group
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
@@ -46,6 +55,7 @@ _RESULTS = {
     "cancelled": "cancelled",
     "skipped": "skipped",
 }
+_MOST_FACTS = 4
 _STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
 _CHECK_RUN = "it has no runner and no labels, like a test report that an action adds to a run"
 _SOON = "The job can start as soon as a runner is ready."
@@ -134,6 +144,9 @@ class _Queued:
                     Stage.BLOCKED,
                     limits.pending_after,
                 )
+            case Condition.IMPAIRED:
+                sentence, following = f"waiting for a runner from {title}. {why}", ""
+                stage, limit = Stage.BLOCKED, limits.pending_after
             case Condition.PROGRESSING:
                 sentence, stage, limit = f"waiting for a runner from {title} while {why}", Stage.BLOCKED, OFFERED_FOR
             case Condition.FULL:
@@ -144,9 +157,7 @@ class _Queued:
             case Condition.REQUESTED | Condition.STARTING:
                 sentence, following, limit = self._runner_on_its_way(prospect)
             case Condition.IDLE if young >= limits.pending_after:
-                sentence = (
-                    f"{title} has {count(installed.running, 'idle runner')}, but GitHub isn't assigning jobs there"
-                )
+                sentence = f"{title} has {count(installed.running, 'idle runner')}, but none has taken the job"
                 stage, limit = Stage.BLOCKED, 0.0
             case _:
                 sentence, limit = f"waiting for a runner from {title}", limits.pending_after
@@ -155,15 +166,14 @@ class _Queued:
                 elif young >= limit:
                     sentence += ". The scale set hasn't requested one"
                 following = "A scale set usually requests a runner within seconds."
-        messages = tuple(
-            trouble.message for trouble in installed.troubles if trouble.message.rstrip(". ") not in sentence
-        )
-        place = JobPlace(stage, sentence, messages, following, unknown=self._unknown_group(), **_at(prospect))
+        facts = _evidence(installed, sentence)
+        place = JobPlace(stage, sentence, facts, following, unknown=self._unknown_group(), **_at(prospect))
         place = place.expected(since + limit if limit else 0.0, self.now)
-        if prospect.condition is Condition.FULL:
-            return replace(place, step=step)
-        # A start that is overdue is not predicted any more.
-        return replace(place, step=step, following="" if following == _SOON else following) if place.stuck else place
+        return replace(
+            place,
+            step=step if place.stuck or prospect.condition is Condition.FULL else (),
+            following="" if place.stuck and following == _SOON else following,  # an overdue start is not predicted
+        )
 
     def _runner_on_its_way(self, prospect: Prospect) -> tuple[str, str, float]:
         """Return the answer, what happens next and the seconds to wait, while a scale set lacks a runner."""
@@ -216,7 +226,9 @@ class _Queued:
             sentence = "GitHub still shows this job as queued, but its run has ended"
             step = ("Re-run it if you still need it:", f"gh run rerun {run.id} -R {run.gh_repository}")
             return JobPlace(Stage.STRANDED, sentence, step=step, stuck=True, state=JobState.GHOST)
-        broken = next((one for one in admitted if one.condition in {Condition.FAILED, Condition.IDLE}), None)
+        broken = next(
+            (one for one in admitted if one.condition in {Condition.FAILED, Condition.IDLE, Condition.IMPAIRED}), None
+        )
         if broken is not None and len(admitted) == 1:
             return replace(self._waiting(broken), state=JobState.GHOST)
         if not self.reading.similar and admitted and all(self._needs_label(one) for one in admitted):
@@ -340,11 +352,13 @@ class _Queued:
             sentence = f"no scale sets were found in {listed(list(self.clusters.clusters))}. They may have been deleted"
         else:
             return None
-        step = (
-            "Ask the platform team to check the ARC controller log. The controller deletes scale sets from a "
-            "different ARC version."
+        advice = (
+            "The ARC controller deletes scale sets from a different ARC version. Ask the platform team to check its log"
         )
-        return JobPlace(Stage.NOT_SERVED, sentence, step=(step,), cause="the scale set is missing", certain=False)
+        # The scale set's cluster is unknown, unless there is only one.
+        beside = self.clusters.scale_sets[:1] if len(self.clusters.clusters) == 1 else ()
+        step = controller_log(beside[0], f"{advice}:") if beside else (f"{advice}.",)
+        return JobPlace(Stage.NOT_SERVED, sentence, step=step, cause="the scale set is missing", certain=False)
 
     def _unlabelled(self) -> JobPlace:
         job, run = self.job, self.reading.run
@@ -394,6 +408,14 @@ class _Queued:
             )
         page = f"https://{run.host}/organizations/{owner}/settings/actions/runner-groups/{group.id}"
         return (f"To allow the job, an owner of {owner} can change the runner group settings: {page}",)
+
+
+def _evidence(installed: InstalledScaleSet, sentence: str) -> tuple[str, ...]:
+    """Return what a scale set's pods or else its finding show, as far as the answer doesn't say it already."""
+    facts = [trouble.message for trouble in installed.troubles if trouble.message]
+    if installed.fault and not facts:
+        facts = list(installed.fault.evidence)
+    return tuple(fact for fact in facts if fact.rstrip(". ").casefold() not in sentence.casefold())[:_MOST_FACTS]
 
 
 def _at(prospect: Prospect) -> dict[str, Any]:

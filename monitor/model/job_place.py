@@ -1,6 +1,6 @@
 """What GitHub and the clusters show of one job, and where it is."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from urllib.parse import urlsplit
@@ -184,17 +184,27 @@ class JobReading:
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """The finding that stops a scale set: its code, its sentence, and its first hint with that hint's command."""
+    """The finding that holds up a scale set's jobs.
+
+    Attributes:
+        remedy: its first hint, with that hint's command.
+        stops: whether the scale set has failed, so that it starts no job at all.
+        evidence: the facts that it rests on.
+    """
 
     code: str
     sentence: str
     remedy: tuple[str, ...] = ()
+    stops: bool = True
+    evidence: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, code: str, sentence: str, hints: Sequence[str]) -> "Fault":
-        """Return the fault of a finding. Hints that would lead back to this answer are skipped."""
-        steps = [hint for hint in hints if not hint.startswith("arc-monitor explain http")]
-        return cls(code, sentence, tuple(steps[: 2 if steps and steps[0].endswith(":") else 1]))
+    def of(
+        cls, code: str, sentence: str, hints: Sequence[str], evidence: Iterable[str] = (), *, stops: bool = True
+    ) -> "Fault":
+        """Return the fault of a finding. Hints that lead back to this answer, or need a daemon, are skipped."""
+        steps = [hint for hint in hints if not hint.startswith("arc-monitor explain ")]
+        return cls(code, sentence, tuple(steps[: 2 if steps and steps[0].endswith(":") else 1]), stops, tuple(evidence))
 
 
 @dataclass(frozen=True, slots=True)

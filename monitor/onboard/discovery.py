@@ -9,15 +9,16 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 
 from monitor.assess import assess
-from monitor.assess.memory import Memory, suspects
-from monitor.assess.one_look import assess_once
+from monitor.assess.memory import Memory
 from monitor.config import parse
 from monitor.daemon.components import Seams
+from monitor.explain.job_options import installed_in
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
-from monitor.model.fleet import Pool, Thresholds, Timing
+from monitor.model.fleet import Pool, Timing
 from monitor.model.github import FurtherLabels, GitHubObservation, JobRouting, RunnerGroup
-from monitor.model.kubernetes import ClusterObservation, ExitCause
+from monitor.model.job_place import ClusterReading
+from monitor.model.kubernetes import ClusterObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
@@ -33,17 +34,14 @@ from monitor.observe.kubernetes.kubeconfig import context_names, server_of
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.check.results import ClusterFacts
 from monitor.onboard.check_facts.cluster import facts_of
-from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, left_out, registered_at
+from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, kubectl_for, left_out, registered_at
 from monitor.onboard.draft import TOKEN_FILE, FoundCluster, GitHubAnswers, draft
 from monitor.onboard.names import CANARY_REPOSITORY, short_names
+from monitor.onboard.one_reading import diagnose
+from monitor.onboard.unserved_jobs import UnservedJobs, unserved_jobs
 
 SOURCE = "generated configuration"
 """Name of the drafted configuration in messages."""
-
-LISTEN_FOR = 6.0
-"""Seconds to wait for the cause of a crash loop: ARC recreates such a listener every few seconds."""
-
-REPOLL_INTERVAL = 0.5
 
 AT_ONCE = 12
 """Clusters that are read at the same time: each may start a login plugin."""
@@ -112,7 +110,9 @@ async def discover(
             absent[name] = LeftOut(Absence.TWIN, there)
         seen = {name: one for name, one in seen.items() if _has_arc(absent.get(name))}
         out = {facts[name].access.context: one for name, one in absent.items()}
-        found = Discovery(facts, seen, out, every=wanted.every)
+        found = Discovery(
+            facts, seen, out, every=wanted.every, token_given=bool(wanted.token_file), whole=_covers_kubeconfig(wanted)
+        )
         installed = {name: registered_at(wanted.github, one.scale_sets or ()) for name, one in seen.items()}
         used = [name for name, sets in installed.items() if sets and name not in absent]
         if not used:
@@ -134,11 +134,20 @@ async def discover(
             found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
         else:
             found = replace(found, settings=parse(draft(drafted, wanted.token_file or TOKEN_FILE), SOURCE))
-        alive = {name: probes[name] for name in seen}
+        if found.settings is not None:
+            result = await diagnose(found.settings.fleet, seen, found.github, probes, clock, on_progress)
+            found = replace(found, clusters=result.clusters, memory=result.memory, assessment=result.assessment)
         unread = [context for context, one in out.items() if one.why is Absence.UNREADABLE]
-        return replace(await judge(found, alive, clock, on_progress), compare=_compare(wanted, unread))
+        return replace(found, compare=_compare(wanted, unread))
     finally:
         await asyncio.gather(*(probe.close() for probe in probes.values()))
+
+
+def _covers_kubeconfig(wanted: Wanted) -> bool:
+    try:
+        return wanted.every or set(context_names(wanted.kubeconfig)) <= set(wanted.contexts)
+    except MonitorError:
+        return False
 
 
 def _has_arc(absent: LeftOut | None) -> bool:
@@ -162,14 +171,6 @@ def _compare(wanted: Wanted, unread: Sequence[str]) -> str:
             " too. To combine kubeconfig files, set KUBECONFIG=FILE:FILE."
         )
     return wanted.command("check", (*wanted.contexts, *others))
-
-
-async def poll(
-    probes: Mapping[str, KubernetesProbe], wanted: Mapping[str, frozenset[str]]
-) -> dict[str, ClusterObservation]:
-    """Poll clusters once; ``wanted`` names the listeners to examine in each."""
-    found = await asyncio.gather(*(probe.poll(wanted.get(name, frozenset())) for name, probe in probes.items()))
-    return dict(zip(probes, found, strict=True))
 
 
 def duplicates_of(clusters: Mapping[str, ClusterObservation]) -> dict[str, str]:
@@ -227,12 +228,26 @@ async def _ask_github(
     # The operator's own login is good for this command, but is not written down for the daemon.
     text = draft(drafted, wanted.token_file, answers, missing)
     settings = parse(draft(drafted, token_file, answers, missing), SOURCE)
+    installed = (
+        one for name, seen in found.clusters.items() for one in installed_in(seen, kubectl_for(found, name), None, None)
+    )
+    clusters, unserved = ClusterReading(tuple(found.clusters), tuple(installed)), list[UnservedJobs]()
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
         access = settings.connections[name]  # with sentinel repositories, whose queued jobs are read now
         async with _client(access, logins.get(name), clock, seams) as client:
+            routing = JobRouting.of(settings.fleet.pools.values(), labels)
+            unserved += await unserved_jobs(client, access, routing, clusters, clock)
             github[name] = await _poll_github(client, access, settings, clock, labels)
     gh_login = any(not isinstance(login, EnvironmentToken) for login in logins.values())
-    return replace(found, github=github, text=text, settings=settings, notes=tuple(notes), gh_login=gh_login)
+    return replace(
+        found,
+        github=github,
+        text=text,
+        settings=settings,
+        notes=tuple(notes),
+        gh_login=gh_login,
+        unserved=tuple(unserved),
+    )
 
 
 async def _has_canary(client: GitHubClient, access: GitHubAccess) -> bool:
@@ -289,32 +304,3 @@ async def _poll_github(
 ) -> GitHubObservation:
     pools = tuple(settings.fleet.pools.values())
     return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).complete(labels)
-
-
-async def judge(
-    found: Discovery, probes: Mapping[str, KubernetesProbe], clock: Clock, on_progress: OnProgress
-) -> Discovery:
-    """Apply the rules; repeat for a while if a listener crashes for an unknown reason."""
-    if found.settings is None:
-        return found
-    fleet = found.settings.fleet
-    began, memory, clusters = clock.now(), Memory(), found.clusters
-    while True:
-        now = clock.now()
-        snapshot = Snapshot(now, ObserverObservation(began, None), clusters, found.github)
-        memory, assessment = assess_once(memory, snapshot, fleet)
-        if now - began >= LISTEN_FOR or not _unexplained(memory, fleet.thresholds):
-            return replace(found, clusters=clusters, memory=memory, assessment=assessment)
-        on_progress("Waiting for logs from a crashing listener")
-        await clock.sleep(REPOLL_INTERVAL)
-        clusters = await poll(probes, {name: suspects(memory, name) for name in clusters})
-
-
-def _unexplained(memory: Memory, thresholds: Thresholds) -> bool:
-    """Return whether a listener is in a crash loop without a known cause."""
-    return any(
-        len(listener.starts) >= thresholds.churn_restarts
-        and all(exit_info.cause is ExitCause.OTHER for exit_info in listener.exits)
-        for cluster in memory.clusters.values()
-        for listener in cluster.listeners.values()
-    )

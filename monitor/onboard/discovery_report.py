@@ -8,8 +8,11 @@ from typing import Any
 import msgspec
 
 from monitor.assess import RULES, Memory
+from monitor.assess.diagnosis import cause_of_queue
+from monitor.assess.evidence import as_sentence
 from monitor.assess.matching import group_of, in_group, place, same_name
 from monitor.assess.rule import COMPARE_CLUSTERS, filled
+from monitor.assess.rules.capacity import MAX_RUNNERS_ZERO
 from monitor.assess.rules.scale_sets import DELETION_CAUSES, DELETION_STUCK
 from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
 from monitor.assess.runner_causes import cause, controller_cause
@@ -19,10 +22,12 @@ from monitor.model.github import GitHubObservation, Visibility
 from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
-from monitor.model.text import count, duration, listed, name_list, quoted
+from monitor.model.text import count, duration, listed, name_list, quoted, span
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.onboard.check.access import SKEW, right_rows
+from monitor.onboard.check.jobs import late_jobs
 from monitor.onboard.check.results import ClusterFacts, Result, Row
+from monitor.onboard.unserved_jobs import UnservedJobs
 from monitor.status.switches import finding_doc
 from monitor.system.terminal import Line
 from monitor.terminal.explain.sections import HEAD, QUIET, hints
@@ -85,6 +90,9 @@ class Discovery:
         notes: what GitHub refused, with the command that permits it.
         gh_login: whether the login of GitHub's command line tool was used.
         every: all contexts of a kubeconfig were inspected, so clusters without ARC are expected.
+        whole: the kubeconfig has no further context.
+        token_given: the operator has passed a token, and so has asked for GitHub to be read.
+        unserved: late jobs that no scale set in these clusters can take.
     """
 
     facts: Mapping[str, ClusterFacts]
@@ -99,6 +107,9 @@ class Discovery:
     notes: tuple[str, ...] = ()
     gh_login: bool = False
     every: bool = False
+    whole: bool = False
+    token_given: bool = False
+    unserved: tuple[UnservedJobs, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -215,19 +226,22 @@ def _listener(seen: ClusterObservation, one: ScaleSet, memory: Memory) -> str:
 
 def problems(found: Discovery) -> tuple[Problem, ...]:
     """Return all problems, the most important ones first."""
-    return (
+    known = (
         *_left_out(found),
         *_clocks(found),
         *(problem for name in found.facts for problem in _access(found, name)),
+        *_unread_github(found),
         *_findings(found),
+        *_unserved(found),
         *_deletions(found),
         *_without_scale_sets(found),
         *_closed_groups(found),
         *(problem for name in found.clusters for problem in _without_finding(found, name)),
     )
+    return known if any(not problem.minor for problem in known) else (*known, *_late_jobs(found))
 
 
-def _kubectl(found: Discovery, name: str) -> str:
+def kubectl_for(found: Discovery, name: str) -> str:
     """Return kubectl with the options for a cluster."""
     access = found.facts[name].access
     config = f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
@@ -241,7 +255,7 @@ def _left_out(found: Discovery) -> Iterator[Problem]:
             if _denied(found.facts[names[context]]):
                 continue  # described with the missing rules
             known = any(word in one.reason for word in ("certificate", "kubeconfig"))
-            hint = () if known else (f"{_kubectl(found, names[context])} get --raw /version",)
+            hint = () if known else (f"{kubectl_for(found, names[context])} get --raw /version",)
             yield Problem(f"Can't read cluster {names[context]}", one.reason, hints=hint)
         elif one.why is Absence.TWIN and not found.every:
             yield Problem("Two contexts point to the same cluster", f"{one.reason}. Use the other cluster's context.")
@@ -297,8 +311,49 @@ def _access(found: Discovery, name: str) -> Iterator[Problem]:
         yield Problem(
             f"Cluster {name} has no ARC controller",
             f"It has {count(len(seen.scale_sets), 'scale set')}, but no controller to create listeners and runners.",
-            hints=(f"{_kubectl(found, name)} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller",),
+            hints=(f"{kubectl_for(found, name)} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller",),
         )
+
+
+def _unread_github(found: Discovery) -> Iterator[Problem]:
+    """Report what could not be read from GitHub, unless a finding does."""
+    for name, seen in found.github.items():
+        if found.assessment and found.assessment.github(name).findings:
+            continue
+        if seen.signal.answer is not Answer.OK:
+            unchecked = "Queued jobs, online runners and runner groups weren't checked."
+            yield Problem(
+                f"Can't read GitHub ({name})", unchecked, facts=(seen.signal.detail,), minor=not found.token_given
+            )
+        elif seen.gaps:
+            facts = dict.fromkeys(f"{gap.part.replace('_', ' ')}: {gap.reason}" for gap in seen.gaps)
+            title = f"Incomplete data from GitHub ({name})"
+            yield Problem(title, "Some checks were skipped.", facts=tuple(facts)[:_SHOWN], minor=True)
+
+
+def _unserved(found: Discovery) -> Iterator[Problem]:
+    """Report jobs that no scale set can take. A cluster that wasn't inspected may still run them."""
+    now = found.assessment.at if found.assessment else 0.0
+    for unserved in found.unserved:
+        oldest, place = unserved.jobs[0], unserved.place
+        yield Problem(
+            f"No scale set for runs-on: {', '.join(oldest.labels)}",
+            f"At least {count(len(unserved.jobs), 'job')} queued, for up to {span(now - oldest.created_at)}. "
+            f"{as_sentence(place.sentence)}",
+            facts=(f"the oldest is {oldest.url}",),
+            hints=place.step,
+            minor=not (unserved.stopped and found.whole),
+        )
+
+
+def _late_jobs(found: Discovery) -> Iterator[Problem]:
+    """Report late jobs for which one reading shows no cause."""
+    if found.settings is None or (assessment := found.assessment) is None:
+        return
+    for pool in found.settings.fleet.pools.values():
+        if late := late_jobs(pool, found.github, assessment, found.settings.fleet.thresholds):
+            hints = tuple(_to_paste(hint, found) for hint in late.hints)
+            yield Problem(f"{pool.name} jobs are late", late.sentence, hints=hints, minor=True)
 
 
 def _findings(found: Discovery) -> Iterator[Problem]:
@@ -312,7 +367,8 @@ def _findings(found: Discovery) -> Iterator[Problem]:
                 # Both scale sets with one id have a finding, with the same repair.
                 shared = finding.code == SHARED_SCALE_SET_ID.code
                 shown.setdefault((finding.code, str(finding.hints if shared else finding.subject)), finding)
-    for finding in sorted(shown.values(), key=_order):
+    causes = [cause_of_queue(verdict.findings) for verdict in verdicts]
+    for finding in sorted(shown.values(), key=lambda finding: (finding not in causes, _order(finding))):
         facts = tuple(item.text for item in finding.evidence[:_SHOWN])
         # These commands query the daemon, which isn't running yet.
         useful = [hint for hint in finding.hints if not hint.startswith(("arc-monitor explain ", "arc-monitor status"))]
@@ -348,7 +404,7 @@ def _without_scale_sets(found: Discovery) -> Iterator[Problem]:
     elsewhere = any(seen.scale_sets for seen in found.clusters.values())
     for name, seen in found.clusters.items():
         if seen.scale_sets == () and seen.controllers:
-            kubectl, controller = _kubectl(found, name), seen.controllers[0]
+            kubectl, controller = kubectl_for(found, name), seen.controllers[0]
             yield Problem(
                 f"Cluster {name} has no scale sets",
                 f"ARC {controller.version} is installed, but can't run jobs without a scale set. After an upgrade, "
@@ -400,7 +456,7 @@ def _to_paste(hint: str, found: Discovery) -> str:
 
 def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
     """Report stuck runners and missing listeners of a cluster that no finding covers."""
-    seen, kubectl = found.clusters[name], _kubectl(found, name)
+    seen, kubectl = found.clusters[name], kubectl_for(found, name)
     members = [one for one in found.settings.fleet.members if one.cluster == name] if found.settings else []
     for scale_set in seen.scale_sets or ():
         own = [member for member in members if same_name(scale_set, member) and in_group(scale_set, member)]
@@ -413,6 +469,13 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
             if scale_set.scale_set_id is not None and (error := controller_cause(scale_set)):
                 title = f"ARC isn't creating {scale_set.scale_set_name} runners in {name}"
                 yield Problem(title, f"Runners are requested, but {error}.", hints=_controller_logs(seen, kubectl))
+        if scale_set.max_runners == 0 and not any(finding.code == MAX_RUNNERS_ZERO.code for finding in findings):
+            yield Problem(
+                f"{scale_set.scale_set_name} in {name} can't run jobs",
+                "Its maxRunners is 0, so any job that GitHub assigns to it stays queued.",
+                hints=("If it should run jobs, raise maxRunners in its Helm values.",),
+                minor=True,  # with queued jobs it is a finding
+            )
         explained = scale_set.deleting or any(finding.health is not Health.HEALTHY for finding in findings)
         if not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
             yield Problem(
@@ -457,7 +520,7 @@ def _controller_logs(seen: ClusterObservation, kubectl: str) -> tuple[str, ...]:
 def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) -> Iterator[Line]:
     """Return the report for a terminal: inventory, problems, what was not checked, and the next commands."""
     yield from _inventory(found)
-    if not wrong and found.clusters:
+    if not wrong and found.clusters and not found.notes:
         yield Line("No problems found in the clusters.", style="green")
     for problem in wrong:
         yield from _problem(problem)
@@ -471,8 +534,18 @@ def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) 
             lead="Not checked without GitHub access: ",
             lead_style=HEAD,
         )
+    elif not wrong and found.settings and found.github:
+        yield Line(_queue_coverage(found.settings), style=QUIET)
     for hint in following:
         yield Line(hint, lead="Next: $ ", lead_style=HEAD, whole=True)
+
+
+def _queue_coverage(settings: Settings) -> str:
+    """Return whose queued jobs a good result covers."""
+    names = [name for access in settings.connections.values() for name in access.sentinel_repositories]
+    if not names:
+        return "Queued jobs weren't checked, because no readable repository has recently used these runners."
+    return f"Queued jobs were checked in {name_list(names)}."
 
 
 def _inventory(found: Discovery) -> Iterator[Line]:

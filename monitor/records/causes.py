@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess import RULES
+from monitor.assess.diagnosis import main_cause
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import JOBS_FAIL, Cause, PoolJobs
@@ -139,9 +140,8 @@ def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs
     assessment = status.assessment
     of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
     verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
-    findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
-    findings = [finding for finding in findings if not _may_be_restart(finding, jobs, status)]
-    own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
+    findings = (finding for verdict in verdicts for finding in verdict.findings)
+    own = main_cause(finding for finding in findings if not _may_be_restart(finding, jobs, status))
     github = assessment.github(pool.connection)
     explained = waits_for_capacity(status, jobs) or (own is not None and own.reaction.switches)
     if github.health is Health.FAILED and github.finding and not explained:

@@ -1,5 +1,6 @@
 """Write the daemon's record of a member's jobs into the status document, and read it back."""
 
+from monitor.assess.diagnosis import cause_of_queue
 from monitor.model.job_place import Fault, MemberRecord
 from monitor.model.verdict import Health
 from monitor.status.schema import JobEvidenceDoc, MemberDoc, StatusDocument
@@ -31,11 +32,18 @@ def published_records(document: StatusDocument, now: float) -> dict[str, MemberR
     return {one.name: _record(one, one.job_evidence, fresh=fresh) for one in members if one.job_evidence is not None}
 
 
+def _fault(member: MemberDoc) -> Fault | None:
+    findings = member.verdict.findings
+    failed = next((finding for finding in findings if finding.health == Health.FAILED.word), None)
+    if (cause := cause_of_queue(findings) or failed) is None:
+        return None
+    return Fault.of(cause.code, cause.sentence, cause.hints, (fact.text for fact in cause.evidence), stops=bool(failed))
+
+
 def _record(member: MemberDoc, evidence: JobEvidenceDoc, *, fresh: bool) -> MemberRecord:
     """Return one record. Of an old document, only what has happened still holds, and not the member's health."""
-    failed = next((finding for finding in member.verdict.findings if finding.health == Health.FAILED.word), None)
     return MemberRecord(
-        fault=Fault.of(failed.code, failed.sentence, failed.hints) if failed and fresh else None,
+        fault=_fault(member) if fresh else None,
         parked=evidence.parked,
         closed_at=evidence.closed_at,
         opened_at=evidence.opened_at,

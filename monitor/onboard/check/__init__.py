@@ -10,17 +10,15 @@ from math import inf
 
 from monitor.assess import Memory, assess, view_of
 from monitor.assess.one_look import assess_once
-from monitor.assess.rules.routing import LABEL_NOT_REGISTERED
-from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.forecast import groups, obstacles
 from monitor.decide.situation import Situation, observed
-from monitor.model.fleet import Fleet, Mode
+from monitor.model.fleet import Mode
 from monitor.model.shortfall import Shortfall
 from monitor.model.status import TakeoverOutcome
-from monitor.model.text import is_command
-from monitor.model.verdict import GateState, Health
+from monitor.model.verdict import GateState
 from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows, without_token_rows
 from monitor.onboard.check.coverage import coverage_rows
+from monitor.onboard.check.jobs import job_rows
 from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows, unchecked_workflow_rows
 from monitor.onboard.check.recommendations import recommendation_rows, repeatable_rows
 from monitor.onboard.check.results import Area, Facts, Result, Row, worst
@@ -60,7 +58,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
         yield from unchecked_workflow_rows(connection, facts)
     yield from without_token_rows(facts.settings)
     yield from scale_set_rows(facts, view)
-    yield from _runner_rows(facts, patient)
+    yield from job_rows(facts, facts.diagnosis or assess_once(Memory(), facts.snapshot, patient)[1])
     for pool in fleet.pools.values():
         yield from pool_rows(pool, facts)
         yield from pinned_rows(view.pools[pool.name], facts)
@@ -75,20 +73,6 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from coverage_rows(facts)
     yield from recommendation_rows(fleet)
     yield from repeatable_rows(facts, assessment.labels)
-
-
-def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
-    """Yield a row for each member whose runners or labels don't work, with the daemon's sentence and first hint."""
-    troubles = any(seen.runner_troubles for seen in facts.snapshot.clusters.values())
-    if not troubles and not any(seen.kinds for seen in facts.snapshot.github.values()):
-        return
-    for finding in assess_once(Memory(), facts.snapshot, fleet)[1].findings:
-        if finding.code == RUNNERS_PENDING.code:
-            area = Area(f"member {finding.subject.name}")
-            row = area.failed if finding.health is Health.FAILED else area.warned
-            yield row("runners", finding.sentence, next(filter(is_command, finding.hints), ""))
-        elif finding.code == LABEL_NOT_REGISTERED.code:
-            yield Area(f"member {finding.subject.name}").warned("queued jobs", finding.sentence, finding.hints[0])
 
 
 def _failover(present: Present, shortfalls: Mapping[str, Shortfall]) -> Iterator[Row]:

@@ -17,6 +17,7 @@ from monitor.model.kubernetes import ClusterObservation
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.text import count, is_command, plain
+from monitor.model.verdict import Assessment
 from monitor.model.workflow_requests import WorkflowRequests
 from monitor.records.schema import ChoreDoc
 
@@ -347,6 +348,7 @@ class Facts:
 
     Attributes:
         advice: valid settings that are probably unintended.
+        diagnosis: what the rules found after the further reads that they asked for; None if there were none.
     """
 
     settings: Settings
@@ -355,6 +357,7 @@ class Facts:
     connections: Mapping[str, ConnectionFacts] = field(default_factory=dict)
     around: Surroundings = field(default_factory=Surroundings)
     advice: tuple[str, ...] = ()
+    diagnosis: Assessment | None = None
 
     @property
     def snapshot(self) -> Snapshot:

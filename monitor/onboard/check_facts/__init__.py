@@ -5,6 +5,8 @@ facts too.
 """
 
 import asyncio
+from collections.abc import Awaitable, Sequence
+from dataclasses import replace
 
 from monitor.assess import Memory, assess
 from monitor.config import advise
@@ -14,10 +16,12 @@ from monitor.model.github import FurtherLabels
 from monitor.model.ports import Clock
 from monitor.model.runner_versions import version_of
 from monitor.model.settings import Settings
-from monitor.onboard.check.results import Facts
-from monitor.onboard.check_facts.cluster import cluster_facts
+from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.onboard.check.results import ClusterFacts, Facts
+from monitor.onboard.check_facts.cluster import facts_of
 from monitor.onboard.check_facts.environment import surroundings
 from monitor.onboard.check_facts.github import connection_facts
+from monitor.onboard.one_reading import diagnose
 
 __all__ = ["gather"]
 
@@ -25,7 +29,26 @@ __all__ = ["gather"]
 async def gather(settings: Settings, clock: Clock, seams: Seams) -> Facts:
     """Collect all facts; takes at most a few request timeouts."""
     timing = settings.fleet.timing
-    read = asyncio.gather(*(cluster_facts(access, timing, clock, seams) for access in settings.clusters.values()))
+    transports = {name: seams.kube(access, timing) for name, access in settings.clusters.items()}
+    probes = {
+        name: KubernetesProbe(access, transports[name], clock, timing, watch_runners=True)
+        for name, access in settings.clusters.items()
+    }
+    read = (
+        facts_of(access, transports[name], probes[name], timing, clock) for name, access in settings.clusters.items()
+    )
+    try:
+        facts = await _first_reading(settings, asyncio.gather(*read), clock, seams)
+        result = await diagnose(facts.settings.fleet, facts.snapshot.clusters, facts.snapshot.github, probes, clock)
+        return replace(facts, diagnosis=result.assessment)
+    finally:
+        await asyncio.gather(*(probe.close() for probe in probes.values()))
+
+
+async def _first_reading(
+    settings: Settings, read: Awaitable[Sequence[ClusterFacts]], clock: Clock, seams: Seams
+) -> Facts:
+    """Return the facts about the clusters that are being ``read``, with those about GitHub and the environment."""
     if settings.discovery.enabled:  # the pools decide what is read from GitHub
         settings = after_one_poll(settings, {one.name: one.observation for one in await read if one.observation})
 

@@ -7,7 +7,6 @@ from email.utils import parsedate_to_datetime
 
 import msgspec
 
-from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import CONTROLLER_SELECTOR, LISTENER_SELECTOR
@@ -55,20 +54,10 @@ class _Kinds(msgspec.Struct, frozen=True):
     resources: list[_Kind]
 
 
-async def cluster_facts(access: ClusterAccess, timing: Timing, clock: Clock, seams: Seams) -> ClusterFacts:
-    """Collect the facts about one cluster; stop after the first request if the API does not respond."""
-    transport = seams.kube(access, timing)
-    probe = KubernetesProbe(access, transport, clock, timing)
-    try:
-        return await facts_of(access, transport, probe, timing, clock)
-    finally:
-        await probe.close()
-
-
 async def facts_of(
     access: ClusterAccess, transport: KubeTransport, probe: KubernetesProbe, timing: Timing, clock: Clock
 ) -> ClusterFacts:
-    """Collect the facts as ``cluster_facts`` does, with a probe that stays open."""
+    """Collect the facts about one cluster; stop after the first request if the API does not respond."""
     limit = TIMEOUTS * timing.request_timeout
     facts = ClusterFacts(access)
     skews: list[float] = []

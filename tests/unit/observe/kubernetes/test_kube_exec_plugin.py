@@ -9,12 +9,12 @@ import pytest
 from support.kubernetes.apiserver import Pair, Server, make_pair
 from support.kubernetes.transports import HURRY, TOKEN, TransportFactory, credential, list_pods, plugin
 
-from monitor.daemon.components import Seams
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess
 from monitor.observe.kubernetes import credentials, exec_plugin
-from monitor.onboard.check_facts.cluster import cluster_facts
+from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.onboard.check_facts.cluster import facts_of
 from monitor.system.clock import SystemClock
 
 pytestmark = pytest.mark.anyio
@@ -179,13 +179,15 @@ async def test_command_waits_for_a_plugin_that_is_slower_than_a_request(desk: Tr
     os.mkfifo(go)
     script = desk.script("plugin", f"open({str(go)!r}).read()\nprint({credential(token=TOKEN)!r})")
     transport = desk.open({"server": plain.url}, plugin(script), HURRY)
-    seams = Seams(kube=lambda *_: transport, http=None)
-    checking = asyncio.create_task(cluster_facts(ClusterAccess("west", "", "west"), Timing(), SystemClock(), seams))
+    access, clock = ClusterAccess("west", "", "west"), SystemClock()
+    probe = KubernetesProbe(access, transport, clock, Timing())
+    checking = asyncio.create_task(facts_of(access, transport, probe, Timing(), clock))
     with pytest.raises(Unauthorised, match="loading credentials timed out after"):
         await list_pods(transport)  # a request that started later has given up by now
     transport._timeout = 10.0
     await asyncio.to_thread(go.write_text, "go", "utf-8")
     assert "credentials" not in (await checking).reached.text
+    await probe.close()
 
 
 async def test_failed_plugin_is_quoted_in_full(desk: TransportFactory) -> None:
