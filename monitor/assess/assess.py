@@ -9,12 +9,14 @@ from monitor.assess.checks import drift, prove
 from monitor.assess.conflict import loses, unwatched_double
 from monitor.assess.evidence import reported_flow
 from monitor.assess.flow import with_flows
+from monitor.assess.gap_findings import inquiries, with_gaps
 from monitor.assess.gates import variable_state
 from monitor.assess.grading import capped, graded
 from monitor.assess.matching import Matches, matches
 from monitor.assess.memory import Memory
 from monitor.assess.memory_update import remember
 from monitor.assess.next_poll import doubted_counts, suspect_listeners, unclear_starts
+from monitor.assess.pipeline import with_pipelines
 from monitor.assess.registry import RANK, RULES
 from monitor.assess.response import Response, respond
 from monitor.assess.runner_versions import wanted_versions
@@ -81,6 +83,7 @@ def assess(
         },
         unmanaged=unmanaged(view, judge.verdicts),
         relief={name: one.relief for name, one in responses.items()},
+        pipelines=view.pipelines,
         gone=frozenset(member.name for member in view.members if _gone(member)),
         runner_versions=wanted_versions(view),
         thresholds={member.name: member.learned for member in view.members if member.learned is not fleet.thresholds},
@@ -91,6 +94,7 @@ def assess(
         suspects=suspect_listeners(view),
         unclear=unclear_starts(view),
         doubted=doubted_counts(view),
+        inquiries=inquiries(view),
         doubles=_doubles(view),
     ), assessment
 
@@ -99,7 +103,7 @@ def view_of(memory: Memory, snapshot: Snapshot, fleet: Fleet, pools: Mapping[str
     """Return the view that the rules read: the snapshot by cluster and member, with their flows and readiness."""
     matched = _match(memory, snapshot, fleet)
     memory = replace(remember(memory, snapshot, fleet, matched, now), matches=matched)
-    view = with_needs(with_flows(build(memory, snapshot, fleet, pools, matched, now)))
+    view = with_pipelines(with_needs(with_flows(build(memory, snapshot, fleet, pools, matched, now))))
     return replace(view, readiness=prove(view))
 
 
@@ -162,7 +166,8 @@ def _diagnose(view: View) -> tuple[View, Mapping[str, Response]]:
         findings += graded(_with_findings(view, findings + second), responses, second)
 
     all_graded = _with_findings(view, findings) if second else first_graded
-    diagnosed = _with_findings(view, [capped(all_graded, finding) for finding in findings])
+    findings = with_gaps(all_graded, [capped(all_graded, finding) for finding in findings])
+    diagnosed = _with_findings(view, findings)
     sightings = {(finding.subject, finding.code): _first_seen(view, finding) for finding in findings}
     return replace(diagnosed, memory=replace(view.memory, sightings=sightings)), responses
 

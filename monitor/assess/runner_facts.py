@@ -31,6 +31,15 @@ def busy_runners(member: MemberView) -> int | None:
     return None if started is None else max(0, started - member.held)
 
 
+def kept_idle(member: MemberView) -> int:
+    """Return how many idle runners are normal: ``minRunners``, and one for each job that a former runner set still has.
+
+    The listener counts those jobs too, so ARC starts runners for them in the new set.
+    """
+    former = sum(one.running for one in member.runner_sets or () if one.deleting)
+    return former + (member.scale_set.min_runners if member.scale_set else 0)
+
+
 def reached_limit(member: MemberView) -> bool:
     """Return whether a member wants as many runners as ``maxRunners`` allows, which also holds between two jobs."""
     limit = member.memory.max_runners

@@ -402,6 +402,6 @@ def _with_finding(signal: Signal, findings: tuple[Finding, ...]) -> Signal:
         return signal
     for finding in findings:
         for item in finding.evidence if finding.health in _UNHEALTHY else ():
-            if item.path is signal.path:
+            if item.path is signal.path and not item.context:
                 return Signal(signal.path, Answer.BAD, signal.at, item.text, took=signal.took)
     return signal

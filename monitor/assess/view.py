@@ -40,6 +40,7 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
+from monitor.model.pipeline import Pipeline
 from monitor.model.service import Service
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.switch import Access, Fence, PoolState, SwitchKind
@@ -527,6 +528,7 @@ class View:
         scopes: the repositories that each pool should serve.
         flows: the flow of each member's jobs, by its name; ``service`` is the state that follows from it, and
             ``queues`` has those of GitHub's queued jobs that may be waiting for it.
+        pipelines: the runner pipeline of each member, by its name.
         findings: what the other rules found, empty for the first group of rules; ``readiness`` likewise.
         concerning: what they found about a member and its cluster, by member name; only members with findings.
     """
@@ -548,6 +550,7 @@ class View:
     flows: Mapping[str, JobFlow] = field(default_factory=dict)
     service: Mapping[str, Service] = field(default_factory=dict)
     queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
+    pipelines: Mapping[str, Pipeline] = field(default_factory=dict)
     findings: Mapping[Subject, tuple[Finding, ...]] = field(default_factory=dict)
     concerning: Mapping[str, tuple[Finding, ...]] = field(default_factory=dict)
     readiness: Mapping[str, Readiness] = field(default_factory=dict)

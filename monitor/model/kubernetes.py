@@ -10,6 +10,7 @@ from functools import lru_cache
 
 from monitor.model.flow import JobCounts
 from monitor.model.losses import RunnerEnds
+from monitor.model.pipeline import GapQuotes, RunnerCensus
 from monitor.model.signal import Gap, Signal
 
 LISTENER_CONTAINER = "listener"
@@ -422,6 +423,8 @@ class ClusterObservation:
         gaps: the parts that could not be read.
         credential: validity of our credential; None if it renews itself or has no expiry time.
         runner_ends: of the scale sets that have recently lost a runner with its job.
+        runner_census: of the scale sets that have runners; None if runners were not followed one by one.
+        quotes: the evidence that was asked for.
     """
 
     cluster: str
@@ -439,6 +442,8 @@ class ClusterObservation:
     gaps: tuple[Gap, ...] = ()
     credential: Validity | None = None
     runner_ends: tuple[RunnerEnds, ...] = ()
+    runner_census: tuple[RunnerCensus, ...] | None = None
+    quotes: tuple[GapQuotes, ...] = ()
 
     @property
     def complete(self) -> bool:

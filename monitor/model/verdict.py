@@ -11,6 +11,7 @@ from typing import NamedTuple
 from monitor.model.fleet import Thresholds
 from monitor.model.flow import Flow, StartTimes
 from monitor.model.github import FurtherLabels
+from monitor.model.pipeline import Pipeline
 from monitor.model.runner_versions import RunnerVersions
 from monitor.model.service import Relief
 from monitor.model.signal import Path, Signal
@@ -108,11 +109,15 @@ class Trait(Flag):
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """One observed fact that supports a finding, with its time and source."""
+    """One observed fact that supports a finding, with its time and source.
+
+    ``context`` helps a person to find the cause, and does not count as a source that confirms the finding.
+    """
 
     at: float
     path: Path
     text: str
+    context: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,6 +140,7 @@ class Finding:
         cause: a few words for the first line of a notification; empty if the rule's title names the cause.
         summary: ``sentence`` without the pool and its numbers, for an incident, which counts the jobs of all its pools
             itself; empty if ``sentence`` counts no jobs.
+        counts: the line of its scale set's runner pipeline; empty unless that has a gap.
     """
 
     code: str
@@ -152,11 +158,12 @@ class Finding:
     family: str = ""
     cause: str = ""
     summary: str = ""
+    counts: str = ""
 
     @property
     def paths(self) -> frozenset[Path]:
         """The independent sources that support it."""
-        return frozenset(item.path for item in self.evidence)
+        return frozenset(item.path for item in self.evidence if not item.context)
 
 
 @dataclass(frozen=True, slots=True)
@@ -297,6 +304,7 @@ class Assessment:
         unmanaged: scale sets of no pool by connection and case-folded name of their runner group.
         hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as healthy as GitHub.
         relief: the response table's actions, by member name; without members that need nothing.
+        pipelines: the runner pipeline, by member name.
     """
 
     at: float
@@ -318,6 +326,7 @@ class Assessment:
     runner_versions: RunnerVersions = field(default_factory=dict)
     hosted: Mapping[str, Verdict] = field(default_factory=dict)
     relief: Mapping[str, Relief] = field(default_factory=dict)
+    pipelines: Mapping[str, Pipeline] = field(default_factory=dict)
 
     def member(self, name: str) -> Verdict:
         """Return the verdict of a member (``pool@cluster``) or last resort; raise KeyError if there is none."""

@@ -10,10 +10,11 @@ OMITTED = "see the status page"
 
 
 def log_quotes(snapshot: Snapshot, memory: Memory) -> Iterator[str]:
-    """Yield the log lines of controllers and listeners that a finding may quote."""
+    """Yield the log lines of controllers, listeners and runners that a finding may quote."""
     for cluster in snapshot.clusters.values():
         yield from (scale_set.controller_error for scale_set in cluster.scale_sets or ())
         yield from (trouble.message for trouble in cluster.runner_troubles or () if trouble.reason == NO_POD)
+        yield from (quote.text for answer in cluster.quotes for quote in answer.lines)
     for remembered in memory.clusters.values():
         for listener in remembered.listeners.values():
             yield from (ended.line for ended in (*listener.exits, listener.own_exit) if ended)

@@ -38,7 +38,11 @@ from monitor.records.jobs import open_clusters
 from monitor.records.overview import open_incidents
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
+<<<<<<< Updated upstream
 from monitor.status.coverage import with_coverage
+=======
+from monitor.status.good_news import github_coverage, late_jobs, unread_sources, unready_nodes
+>>>>>>> Stashed changes
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity, up_to_date
 from monitor.status.schema import HeadlineDoc
@@ -74,7 +78,13 @@ def headline(status: Status) -> HeadlineDoc:
     incident = _leading_incident(general, status)
     if incident is not None:
         general = _in_words_of(incident, general, status)
+<<<<<<< Updated upstream
     found = with_coverage(with_stranded_jobs(general, status), status)
+=======
+    found = with_stranded_jobs(general, status)
+    if (nodes := unready_nodes(status)) not in found.sentence:
+        found = structs.replace(found, sentence=f"{found.sentence} {nodes}".strip())
+>>>>>>> Stashed changes
     return structs.replace(found, attention=_attention(found, status))
 
 
@@ -202,9 +212,13 @@ def _first(status: Status) -> HeadlineDoc:
         or _lost_source(status)
         or _decided(status)
         or _remarks(status)
+        or _gap(status)
+        or _nodes_not_ready(status)
         or _untested(status)
         or _barred(status)
         or _newly_lost_source(status)
+        or _late(status)
+        or _partly_read(status)
         or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
     )
 
@@ -292,6 +306,8 @@ def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None
     """Return the headline for members that work again, but not for long enough to count as healthy."""
     if any(one.verdict.seen not in {Health.HEALTHY, Health.DEGRADED} for one in failed):
         return None
+    if (remaining := _gap(status)) is not None:
+        return _rerouted(status) or remaining
     since = max(one.verdict.seen_since for one in failed)
     needed = max(one.pool.policy.clear_after for one in failed)
     lasted = f"Jobs can run there again. {_stable_for(status.at - since, needed)}"
@@ -432,10 +448,60 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
         return found
     oldest = status.at - min(job.since for job in jobs)
     why = f"At least {count(len(jobs), 'job')} queued, oldest {span(oldest)}. "
-    why += _pod_reason(status, names) or CAUSE_UNKNOWN
+    why += _pod_reason(status, names) or _pipeline_facts(status, names[0])
     problem = "Jobs aren't starting" if stalled else "Jobs are starting slowly"
     title = f"{problem}: {_places([verdict.subject for verdict in verdicts])}"
     return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
+
+
+def _pipeline_facts(status: Status, member: str) -> str:
+    """Return what the runner pipeline shows while no cause is known."""
+    pipeline = status.assessment.pipelines.get(member)
+    if pipeline is None or pipeline.requested is None:
+        return CAUSE_UNKNOWN
+    return pipeline.gap.text if pipeline.gap else f"{CAUSE_UNKNOWN} Pipeline: {pipeline.line}."
+
+
+def _gap(status: Status) -> HeadlineDoc | None:
+    """Return the headline for the oldest gap in a runner pipeline. It needs no attention until it has a finding."""
+    gaps = {name: pipeline.gap for name, pipeline in status.assessment.pipelines.items() if pipeline.gap}
+    if not gaps:
+        return None
+    oldest = min(gaps.values(), key=lambda gap: gap.since)
+    alike = [name for name, gap in gaps.items() if gap.cause == oldest.cause]
+    attention = WORKING_HOURS if any(status.assessment.member(name).findings for name in alike) else NO_ATTENTION
+    return HeadlineDoc("warn", US, f"{_capitalized(oldest.cause)}: {_member_places(alike)}", oldest.text, attention)
+
+
+def _nodes_not_ready(status: Status) -> HeadlineDoc | None:
+    members = [name for name, pipeline in status.assessment.pipelines.items() if pipeline.unready_nodes]
+    if not members:
+        return None
+    return HeadlineDoc("warn", US, f"Node not ready: {_member_places(members)}", unready_nodes(status), NO_ATTENTION)
+
+
+def _late(status: Status) -> HeadlineDoc | None:
+    if not (jobs := late_jobs(status)):
+        return None
+    title = f"Jobs are queued for longer than usual: {_member_places(_distinct(job.member for job in jobs))}"
+    oldest = min(jobs, key=lambda job: job.since)
+    why = f"The oldest has waited {span(status.at - oldest.since)}."
+    if status.assessment.flows.get(oldest.member, UNKNOWN_FLOW).service is Service.FULL:
+        why += " All runners up to maxRunners are in use."
+    return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
+
+
+def _partly_read(status: Status) -> HeadlineDoc | None:
+    """Return the good result without its promise, if a source that no alert depends on could not be read."""
+    if not (unread := dict(unread_sources(status))):
+        return None
+    title = f"No problem seen, but data is missing from {name_list(list(unread))}"
+    why = full_stop(_capitalized(next(iter(unread.values()))))
+    return HeadlineDoc("ok", NO_PROBLEM, title, f"{why} {_healthy_summary(status)}".strip())
+
+
+def _member_places(members: Iterable[str]) -> str:
+    return _places([Subject(SubjectKind.MEMBER, name) for name in members])
 
 
 def _pod_reason(status: Status, members: Collection[str]) -> str:
@@ -512,7 +578,7 @@ def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, 
     first = unhealthy[0]
     if first.finding is None:
         unreachable = health is Health.DEGRADED and _cluster_lost(status) and _no_data(status)
-        return unreachable or _rerouted(status) or _awaiting_recovery(status, unhealthy)
+        return unreachable or _rerouted(status) or _gap(status) or _awaiting_recovery(status, unhealthy)
     if health is Health.DEGRADED and first.seen is Health.FAILED:
         # A subject that had no data counts as degraded until its failure is confirmed.
         return _suspects(unhealthy)
@@ -653,7 +719,8 @@ def _only_standbys(status: Status, blind: Iterable[Verdict]) -> list[Subject]:
         for pool in status.fleet.pools.values()
         if (state := status.pools.get(pool.name)) is not None
         for member in candidates(pool, state, "")
-        if member.cluster not in state.open
+        # One that was closed because it failed is not what an operator knows as the standby.
+        if member.cluster not in (*state.open, *state.shed, *state.fenced)
     }
     return members if all(subject.name in standbys for subject in members) else []
 
@@ -731,7 +798,7 @@ def _rerouted(status: Status) -> HeadlineDoc | None:
     states = [state for name, state in status.pools.items() if name in status.fleet.pools]
     if shedding := [state for state in states if state.shed]:
         relieved = [member_name(state.pool, cluster) for state in shedding for cluster in state.shed]
-        title = f"Closed to shed load: {_places([Subject(SubjectKind.MEMBER, name) for name in relieved])}"
+        title = f"Closed to shed load: {_member_places(relieved)}"
         outlook = "It reopens automatically, and isn't tested until it runs a job."
     elif overflowing := [state for state in states if state.overflow]:
         relieved = [member_name(state.pool, cluster) for state in overflowing for cluster in state.active]
@@ -796,9 +863,14 @@ def _healthy_summary(status: Status) -> str:
     chores = sum(chore.severity is not Severity.INFO for chore in status.records.checklist)
     sentences = [
         f"{count(pools, 'pool')} in {count(clusters, 'cluster')}.",
+<<<<<<< Updated upstream
         "GitHub is reachable."
         if status.fleet.connections
         else "Only the clusters are monitored, because there is no GitHub token.",
+=======
+        github_coverage(status),
+        f"{count(chores, 'item')} on the checklist." if chores else "No action needed.",
+>>>>>>> Stashed changes
     ]
     if chores:
         sentences.append(f"{count(chores, 'item')} on the checklist.")

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
+from functools import lru_cache
 
 from msgspec import structs
 
@@ -11,6 +12,7 @@ from monitor.model.fleet import HOSTED, Member, Pool
 from monitor.model.flow import NO_JOBS, QUARTER, UNKNOWN_FLOW, Flow
 from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
+from monitor.model.pipeline import Pipeline
 from monitor.model.records import PoolJobs
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, StepAction
@@ -28,6 +30,8 @@ from monitor.status.schema import (
     FlowDoc,
     LastResortDoc,
     MemberDoc,
+    PipelineDoc,
+    PipelineGapDoc,
     PoolDoc,
     PoolFlowDoc,
     QueueDoc,
@@ -392,7 +396,27 @@ def member_doc(
         flow=flow_doc(assessment.flows.get(member.name), status.at),
         starts=_starts(assessment, member.name),
         state=assessment.flows.get(member.name, UNKNOWN_FLOW).service,
+        pipeline=_pipeline_doc(assessment.pipelines.get(member.name)),
         job_evidence=evidence_doc(status.member_records.get(member.name)),
+    )
+
+
+@lru_cache(maxsize=256)  # most members of a large fleet have the same few counts
+def _pipeline_doc(pipeline: Pipeline | None) -> PipelineDoc | None:
+    if pipeline is None:
+        return None
+    gap = pipeline.gap
+    return PipelineDoc(
+        queued=pipeline.queued,
+        requested=pipeline.requested,
+        created=pipeline.created,
+        scheduled=pipeline.scheduled,
+        running=pipeline.running,
+        online=pipeline.online,
+        busy=pipeline.busy,
+        line=pipeline.line,
+        gap=PipelineGapDoc(gap.step, gap.since, gap.sentence, [*gap.runners], [*map(str, gap.quotes)]) if gap else None,
+        unready_nodes=pipeline.node_sentence,
     )
 
 

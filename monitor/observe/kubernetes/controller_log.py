@@ -6,7 +6,7 @@ controller. It only adds a reason to what is already known, so a log that can't 
 
 import asyncio
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import quote
@@ -21,12 +21,13 @@ from monitor.model.kubernetes import (
     ClusterObservation,
     RunnerTrouble,
     ScaleSet,
+    owners_of,
 )
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.list_reader import Query, Reader
+from monitor.observe.kubernetes.log_excerpt import quotable
 from monitor.observe.kubernetes.runners import SHORT, Key, owner_key
 from monitor.observe.kubernetes.transport import MEBIBYTE
-from monitor.system.log import clean
 
 EVERY = 60.0
 """Seconds between two reads for the same scale sets."""
@@ -49,8 +50,6 @@ _CANT_LIST = re.compile(r"failed to list \*v1.*", re.IGNORECASE)
 _ROUTINE = re.compile(r'the object has been modified|actions\.github\.com "[^"]*" not found|already exists')
 """Errors of a healthy controller, whose cache lags behind its own writes."""
 _ABOUT_CREATION = re.compile(r"creat|\bjit", re.IGNORECASE)
-_ENCODED = re.compile(r"[A-Za-z0-9+=]{40,}")
-"""May be a runner's configuration or another secret, in an error that repeats a part of the request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +78,7 @@ def _entry(at: float, text: str) -> Entry | None:
     fields = _fields(text)
     error = str(fields.get("error") or "")
     if cant_list := _CANT_LIST.search(error or text):
-        return Entry(at, _quotable(cant_list[0].partition('" logger=')[0]))
+        return Entry(at, quotable(cant_list[0].partition('" logger=')[0]))
     kind, key = _subject(fields)
     if not kind:
         return None
@@ -90,7 +89,7 @@ def _entry(at: float, text: str) -> Entry | None:
     # Other errors about a runner, such as a failed cleanup, don't keep it from getting a pod.
     if kind == "ephemeralrunner" and not _ABOUT_CREATION.search(text):
         return None
-    return Entry(at, _quotable(error), kind, key)
+    return Entry(at, quotable(error), kind, key)
 
 
 def _fields(text: str) -> Mapping[str, Any]:
@@ -113,15 +112,22 @@ def _subject(fields: Mapping[str, Any]) -> tuple[str, Key]:
     return "", ("", "")
 
 
-def _quotable(error: str) -> str:
-    return clean(_ENCODED.sub("[redacted]", error))
+def lines_about(lines: Iterable[str], namespace: str, scale_set: str) -> Iterator[str]:
+    """Yield the lines about a scale set or its runners, without routine errors. An empty namespace matches any."""
+    for line in lines:
+        if scale_set not in line or _ROUTINE.search(line):
+            continue
+        kind, key = _subject(_fields(line))
+        name = owner_key(*key)[1] if kind == "ephemeralrunner" else key[1]
+        if namespace in {"", key[0]} and scale_set.casefold() in owners_of(name):
+            yield line
 
 
 def _pod_name(source: api_types.Pod, _: float) -> Key:
     return source.metadata.namespace, source.metadata.name
 
 
-_PODS = Query(
+PODS = Query(
     "controllers",
     list_reader.PODS,
     decode.decoder(api_types.Pod, _pod_name),
@@ -213,7 +219,7 @@ class _Log:
 async def _read(reader: Reader, namespaces: Sequence[str]) -> list[Entry]:
     """Return the newest entries of the controllers in these namespaces, oldest first. Only the leader logs any."""
     brief = replace(reader, limit=min(reader.limit, asyncio.get_running_loop().time() + TIME_LIMIT))
-    pods = (await brief.part(_PODS, namespaces)).items or ()
+    pods = (await brief.part(PODS, namespaces)).items or ()
     logs = await asyncio.gather(*(_tail(brief, *pod) for pod in pods[:MOST_PODS]))
     return sorted((entry for log in logs for entry in entries_of(log)), key=lambda entry: entry.at)
 

@@ -28,6 +28,7 @@ class _Metadata(api_types.Metadata, frozen=True):
 
 
 class _Status(api_types.EphemeralRunnerStatus, frozen=True):
+    runner_id: api_types.Whole | None = None
     job_workflow_ref: str | None = None
     job_display_name: str | None = None
 
@@ -44,7 +45,9 @@ class EphemeralRunner(NamedTuple):
         scale_set: name of its AutoscalingRunnerSet.
         deleted_at: when its deletion began. After an ordinary job that is the only sign of the end.
         done: whether its phase is a final one.
-        has_job: whether it was given a job; ``run`` and the following fields describe that job.
+        id: at GitHub; 0 until it is registered.
+        pod_failed: whether ARC has had to replace a pod of it.
+        has_job: whether it was given a job; ``run`` to ``started_at`` describe that job.
     """
 
     namespace: str
@@ -59,6 +62,8 @@ class EphemeralRunner(NamedTuple):
     workflow: str = ""
     job_name: str = ""
     started_at: float | None = None
+    id: int = 0
+    pod_failed: bool = False
 
 
 def _ephemeral_runner(source: _EphemeralRunner, _: float) -> EphemeralRunner:
@@ -73,6 +78,8 @@ def _ephemeral_runner(source: _EphemeralRunner, _: float) -> EphemeralRunner:
         created_at=decode.created(metadata),
         deleted_at=epoch(metadata.deletion_timestamp),
         done=status.done,
+        id=status.runner_id or 0,
+        pod_failed=bool(status.failures),
         has_job=status.has_job,
         run=(repository, status.workflow_run_id) if repository and status.workflow_run_id else None,
         workflow=workflow_name(status.job_workflow_ref or "", repository),

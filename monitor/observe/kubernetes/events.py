@@ -14,9 +14,11 @@ from typing import Final
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import Listener, ListenerPod, ListenerStart
+from monitor.model.pipeline import Quote
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
+from monitor.observe.kubernetes.log_excerpt import MOST_LINES, quotable
 from monitor.system.log import clean
 
 EVENTS = Query(
@@ -114,6 +116,7 @@ _PODS = decode.decoder(api_types.Event, _pod_event)
 
 class _Warning(api_types.Event, frozen=True):
     message: str | None = None
+    type: str | None = None
 
 
 def _warning(source: _Warning, _: float) -> tuple[str, str, str]:
@@ -147,11 +150,18 @@ class _PodEvent:
     reason: str
     message: str
     field_path: str
+    warning: bool
 
 
 def _whole_event(source: _Warning, now: float) -> _PodEvent:
     _, at = _pod_event(source, now)
-    return _PodEvent(at, source.reason or "", clean(source.message or ""), source.involved_object.field_path or "")
+    return _PodEvent(
+        at,
+        source.reason or "",
+        clean(source.message or ""),
+        source.involved_object.field_path or "",
+        source.type == "Warning",
+    )
 
 
 _WHOLE_EVENTS = decode.decoder(_Warning, _whole_event)
@@ -161,11 +171,26 @@ _KARPENTER_REFUSES = "Failed to schedule pod"
 """Begins Karpenter's message. Its Event has the same reason as the scheduler's."""
 
 
+def _about(pod: str) -> Query[_PodEvent]:
+    selector = {"fieldSelector": f"involvedObject.name={pod},involvedObject.kind=Pod"}
+    return Query("runner_troubles", list_reader.EVENTS, _WHOLE_EVENTS, selector, most_pages=1)
+
+
 async def _history(reader: Reader, namespace: str, pod: str) -> list[_PodEvent]:
     """Return the Events of the pods that have had this name, oldest first; none if they can't be read."""
-    selector = {"fieldSelector": f"involvedObject.name={pod},involvedObject.kind=Pod"}
-    query = Query("runner_troubles", list_reader.EVENTS, _WHOLE_EVENTS, selector, most_pages=1)
-    return sorted((await reader.part(query, (namespace,))).items or (), key=lambda event: event.at)
+    return sorted((await reader.part(_about(pod), (namespace,))).items or (), key=lambda event: event.at)
+
+
+async def quotes(reader: Reader, namespace: str, pod: str, *, started: bool) -> list[Quote]:
+    """Return a pod's newest Warnings. Without any, the last Event shows how far one got that has not ``started``."""
+    part = await reader.part(_about(pod), (namespace,))
+    if part.failure is not None:
+        return [Quote("pod's Events", part.failure.reason, unread=True)]
+    history = sorted(part.items or (), key=lambda event: event.at)[::-1]
+    scheduled = started or any(event.reason == "Scheduled" for event in history)
+    warnings = [event for event in history if event.warning and not (scheduled and event.reason == "FailedScheduling")]
+    texts = dict.fromkeys(f"{event.reason}: {event.message}" for event in warnings or ([] if started else history[:1]))
+    return [Quote("pod's Events", quotable(text)) for text in list(texts)[:MOST_LINES]]
 
 
 async def autoscaler_refusal(reader: Reader, namespace: str, pod: str) -> str:

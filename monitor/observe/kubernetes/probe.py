@@ -27,6 +27,7 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
+from monitor.model.pipeline import Inquiry, RunnerCensus
 from monitor.model.ports import Clock
 from monitor.model.runs import RunsAtWork
 from monitor.model.settings import ClusterAccess
@@ -36,12 +37,14 @@ from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.controller_log import ControllerLogReader
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
+from monitor.observe.kubernetes.gap_evidence import GapEvidenceReader
 from monitor.observe.kubernetes.job_pods import JobPodReader
 from monitor.observe.kubernetes.job_watch import JobWatch
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
 from monitor.observe.kubernetes.namespaces import with_namespaces
+from monitor.observe.kubernetes.runner_census import RunnerTracker
 from monitor.observe.kubernetes.runner_jobs import RunnerJobReader
 from monitor.observe.kubernetes.runner_trace import trace
 from monitor.observe.kubernetes.runner_watch import RunnerWatch
@@ -110,7 +113,13 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
         runner_troubles=_moved(seen.runner_troubles, by, "since"),
         runner_jobs=_moved(seen.runner_jobs, by, "started_at"),
         runner_ends=tuple(replace(ends, losses=_moved(ends.losses, by, "at") or ()) for ends in seen.runner_ends),
+        runner_census=seen.runner_census and tuple(_moved_census(census, by) for census in seen.runner_census),
     )
+
+
+def _moved_census(census: RunnerCensus, by: float) -> RunnerCensus:
+    waiting, vanished = _moved(census.waiting, by, "since"), _moved(census.vanished, by, "at")
+    return replace(census, waiting=waiting or (), vanished=vanished or ())
 
 
 def _with_exits(pod: ListenerPod, by: float) -> ListenerPod:
@@ -187,7 +196,12 @@ class KubernetesProbe:
         self._job_pods = JobPodReader(access.runner_namespaces, timing)
         self.jobs = JobWatch(access, transport, clock, timing, self._skew) if watch_jobs else None
         namespaces = access.runner_namespaces
-        self._runner_pods = RunnerWatch(transport, clock, namespaces, self.jobs) if watch_runners else None
+        self._evidence = GapEvidenceReader(transport, clock)
+        self._tracker = self.jobs.tracker if self.jobs else RunnerTracker(namespaces, self._cluster_now)
+        self._tracker.on_jobless_exit = self._evidence.catch_exit
+        self._runner_pods = (
+            RunnerWatch(transport, clock, namespaces, self.jobs, self._tracker) if watch_runners else None
+        )
         self._runner_jobs = RunnerJobReader()
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None
         self._starts = ListenerStartReader(access.controller_namespace, timing)
@@ -204,6 +218,7 @@ class KubernetesProbe:
         proving: frozenset[str] = frozenset(),
         doubted: frozenset[str] = frozenset(),
         working: frozenset[str] = frozenset(),
+        inquiries: frozenset[Inquiry] = frozenset(),
     ) -> ClusterObservation:
         """Poll once; see ``ports.ClusterProbe.poll``."""
         if self._runner_pods is not None:
@@ -215,12 +230,27 @@ class KubernetesProbe:
         if failure is None:
             seen = await self._whole(reader, suspects, proving, doubted, began)
             seen = await self._controller_log.explain(reader, seen, self._cluster_now())
+            census, quotes = await self._census(reader, seen), await self._evidence.poll(reader, seen, inquiries)
+            seen = replace(seen, runner_census=census, quotes=quotes)
         else:
             seen = self._failed_observation(failure, began)
         self._cache.end_poll()
         self._unreachable = seen.signal.answer is Answer.UNREACHABLE
         seen, credential = by_our_clock(seen, self._time.skew), self._transport.validity()
         return seen if credential is None else replace(seen, credential=credential)
+
+    async def _census(self, reader: Reader, seen: ClusterObservation) -> tuple[RunnerCensus, ...] | None:
+        if self._runner_pods is None or seen.runner_sets is None:
+            return None
+        # The job log lists the runners itself if it can't watch them.
+        if self.jobs is not None and not self.jobs.current:
+            return None
+        watched = self.jobs is not None and self._runner_pods.current
+        if not watched and not any(runners.desired or runners.current for runners in seen.runner_sets):
+            return ()
+        return await self._tracker.census(
+            reader, runners_watched=self.jobs is not None, pods_watched=self._runner_pods.current
+        )
 
     async def _precheck(self, reader: Reader, now: float) -> Failure | None:
         """Return why further requests are useless; None if they may work."""
@@ -388,6 +418,7 @@ class KubernetesProbe:
             await self._runner_pods.close()
         if self.jobs is not None:
             await self.jobs.close()
+        await self._evidence.close()
         if self._metrics is not None:
             await self._metrics.aclose()
         await self._transport.close()

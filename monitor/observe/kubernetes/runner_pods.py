@@ -56,6 +56,7 @@ class RunnerPod(NamedTuple):
         silent_since: since when its node has not responded while the runner seems to run; else None.
         crashed: how its runner container has failed while the pod stays Running; else None.
         job_ends_at: when GitHub will have ended the job of a runner that is silent or has crashed; else 0.
+        runs: whether its runner container is running, as far as its node has reported.
     """
 
     namespace: str
@@ -79,6 +80,7 @@ class RunnerPod(NamedTuple):
     silent_since: float | None
     crashed: Runner | None
     job_ends_at: float
+    runs: bool = False
 
 
 def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
@@ -123,6 +125,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         exited_at=exited_at,
         silent_since=silent_since,
         crashed=crashed,
+        runs=state.running is not None and status.phase != "Failed",
         job_ends_at=stopped_at + JOB_ENDS_AFTER if stopped_at else 0.0,
     )
 

@@ -19,6 +19,7 @@ from monitor.observe.kubernetes import list_reader
 from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS
 from monitor.observe.kubernetes.job_watch import JobWatch
 from monitor.observe.kubernetes.list_reader import Query, Reader
+from monitor.observe.kubernetes.runner_census import RunnerTracker
 from monitor.observe.kubernetes.runner_lives import RunnerLives
 from monitor.observe.kubernetes.runner_pods import RUNNER_PODS, RunnerPod
 from monitor.observe.kubernetes.runners import (
@@ -61,7 +62,9 @@ class _Pods:
         namespace: str,
         lives: RunnerLives | None,
         count: Callable[[RunnerPod, Run | None, RunnerLives | None], None],
+        tracker: RunnerTracker | None,
     ) -> None:
+        self._tracker = tracker
         self.watch = Watch(transport, clock, _PODS, namespace, self)
         self.namespace = namespace
         self.waiting: dict[Key, RunnerPod] = {}
@@ -79,6 +82,8 @@ class _Pods:
         self._counted &= present
         self._removed &= present
         self.waiting.clear()
+        if self._tracker is not None:
+            self._tracker.replace_pods(self.namespace, items)
         for pod in items:
             await self.changed(pod, deleted=False, prompt=False)
         if self._lives is not None:
@@ -88,6 +93,8 @@ class _Pods:
         key = item.namespace, item.name
         if self._lives is not None:
             self._lives.see_pod(item, deleted=deleted, prompt=prompt)
+        if self._tracker is not None:
+            self._tracker.see_pod(item, deleted=deleted)
         self.waiting.pop(key, None)
         if (item.waiting or item.crashed) and not deleted:
             self.waiting[key] = item
@@ -139,10 +146,15 @@ class RunnerWatch:
     """
 
     def __init__(
-        self, transport: KubeTransport, clock: Clock, namespaces: Sequence[str], jobs: JobWatch | None = None
+        self,
+        transport: KubeTransport,
+        clock: Clock,
+        namespaces: Sequence[str],
+        jobs: JobWatch | None = None,
+        tracker: RunnerTracker | None = None,
     ) -> None:
         self._namespaces = [
-            _Pods(transport, clock, name, jobs.lives_in(name) if jobs else None, self._count)
+            _Pods(transport, clock, name, jobs.lives_in(name) if jobs else None, self._count, tracker)
             for name in namespaces[:MOST_NAMESPACES] or ("",)
         ]
         if jobs is not None:
@@ -152,6 +164,11 @@ class RunnerWatch:
         self._unwatched = len(namespaces) - MOST_NAMESPACES
         self._ends: dict[Key, RunnerEnds] = {}
         self.working: Collection[str] = ()
+
+    @property
+    def current(self) -> bool:
+        """Whether the pods of all namespaces are being followed."""
+        return self._unwatched <= 0 and all(pods.watch.live for pods in self._namespaces)
 
     async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], cluster_now: float) -> Recount:
         """Keep the watches running, and count a runner as pending while its container does not run. Never raises."""

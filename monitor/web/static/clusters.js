@@ -1,7 +1,7 @@
 // The clusters view: each cluster, the connections to GitHub, and the daemon itself.
 
 import { h } from "./dom.js";
-import { checks, findings, health, signals } from "./evidence.js";
+import { checks, findings, health, memberHealth, signals } from "./evidence.js";
 import { badge, card, dashboard, facts, fold, heading, poolLink, quiet, state, table } from "./parts.js";
 import { stamp, when } from "./time.js";
 import { HEALTH, ROLE, SERVICE, canFailOver, capital, count, listed, rank, shownRole, term } from "./words.js";
@@ -28,8 +28,9 @@ export function clusterHealth(status) {
   if (status.headline.whose === "github") return found;
   const members = status.pools.flatMap((pool) => pool.members);
   const working = new Set(members.filter((member) => member.state === "serving").map((member) => member.cluster));
-  for (const { cluster: name, verdict } of members) {
-    const own = verdict.health === "failed" && working.has(name) ? "degraded" : verdict.health;
+  for (const member of members) {
+    const [name, shown] = [member.cluster, memberHealth(member)];
+    const own = shown === "failed" && working.has(name) ? "degraded" : shown;
     if (found.has(name) && rank(HEALTH, own) < rank(HEALTH, found.get(name))) found.set(name, own);
   }
   return found;

@@ -10,6 +10,12 @@ export function health(verdict) {
   return verdict.health === "healthy" && verdict.seen === "blind" ? "blind" : verdict.health;
 }
 
+/** Return the health to show for a scale set. One that is losing work is not healthy, even before a cause is proved. */
+export function memberHealth({ verdict, state: service, pipeline }) {
+  const losing = ["stalled", "down"].includes(service) || pipeline?.gap || pipeline?.unready_nodes || verdict.seen === "failed";
+  return health(verdict) === "healthy" && losing ? "degraded" : health(verdict);
+}
+
 /** Return the findings of a verdict, and what is unconfirmed or unknown. */
 export function findings(verdict) {
   const { run, unknown } = verdict;

@@ -1,7 +1,7 @@
 // A pool's scale set in each cluster: one line, which opens to its gate, checks and evidence.
 
 import { h } from "./dom.js";
-import { checks, findings, health, signals } from "./evidence.js";
+import { checks, findings, memberHealth, signals } from "./evidence.js";
 import { badge, clusterLink, facts, fold, missing, quiet, state } from "./parts.js";
 import { when } from "./time.js";
 import { GATE, HEALTH, ROLE, SERVICE, SERVICE_MEANING, SWITCH, sentence, shownRole, term } from "./words.js";
@@ -13,7 +13,7 @@ export function members(pool) {
   return pool.members.map((member) => fold(`member/${member.name}`, [
     h("span", { class: "member-name" }, h("strong", {}, member.cluster), " ", failover ? badge(term(ROLE, shownRole(member))) : null, h("span", { class: "quiet" }, member.region)),
     cell("Jobs", state(term(SERVICE, member.state), SERVICE_MEANING[member.state])),
-    cell("Health", state(term(HEALTH, health(member.verdict)))),
+    cell("Health", state(term(HEALTH, memberHealth(member)))),
     failover ? cell("Gate", gate(member)) : null,
     cell("Runners", runners(member)),
     cell("Last job", when(member.last_job_at, "None seen")),
@@ -51,6 +51,7 @@ function details(member, failover) {
           : fence.until === null ? "It stays disabled until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
       ["Cluster", clusterLink(member.cluster)],
       ["Scale set", member.scale_set],
+      member.pipeline && ["Pipeline", member.pipeline.line],
       failover && ["Gate", `${member.control} (${member.strategy})`],
       service && ["GitHub reports", `${service.assigned ?? "?"} assigned, ${service.running ?? "?"} running, ${service.registered ?? "?"} registered`],
       member.listener_starts !== null && ["Listener starts", member.listener_starts],

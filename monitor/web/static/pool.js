@@ -8,6 +8,7 @@ import { closed, openIncidents, pastIncidents } from "./incidents.js";
 import { members } from "./members.js";
 import { notices } from "./notices.js";
 import { badge, card, dashboard, empty, facts, figures, fold, heading, hints, missing, outlook, quiet, state, withCode, withCommands } from "./parts.js";
+import { pipelines } from "./pipeline.js";
 import { poolCharts, poolSeries } from "./pool-charts.js";
 import { poolJobs } from "./pool-jobs.js";
 import { achieved, poolState } from "./pool-table.js";
@@ -33,7 +34,11 @@ export function pool(status, name) {
     mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
     notices(status, name),
     keyFigures(item, row),
+<<<<<<< Updated upstream
     poolCapacity(item),
+=======
+    pipelines(item),
+>>>>>>> Stashed changes
     poolCharts(name, alone),
     card("Clusters", null, members(item)),
     alone ? problems(item) : card("Failover", null, h("div", { class: "card-body" }, failover(item))),

@@ -19,7 +19,8 @@ export function overall(status) {
     return { title: count(remaining, "mitigated incident"), tone: "warn", detail: level === "ok" ? "Jobs are running again." : `${title}.` };
   }
   if (level === "ok" || routine) {
-    const size = `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
+    const covered = title === "All healthy" ? sentence : `${title}. ${sentence}`;
+    const size = level === "ok" ? covered : `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
     const overflows = pools.filter((row) => row.overflow.length).length;
     return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
   }
@@ -33,8 +34,9 @@ function ofOpenIncidents(status) {
   const queued = incidents.reduce((sum, item) => sum + item.impact.queued, 0);
   const moved = pools.filter((row) => row.failed_over_from?.length).length;
   const detail = [
+    incidents.every((item) => item.state === "recovering") ? "Recovering." : "",
     queued ? `At least ${count(queued, "job")} queued.` : "",
-    incidents.length === 1 ? `${incidents[0].cause_title}.` : "",
+    incidents.length === 1 ? `${incidents[0].state === "ongoing" ? "" : "Earlier problem: "}${incidents[0].cause_title}.` : "",
     `${pools.filter((row) => row.incident).length} of ${count(pools.length, "pool")} affected.`,
     moved ? `${count(moved, "pool")} failed over.` : "",
     ["github", "observer"].includes(whose) ? sentence : "",
