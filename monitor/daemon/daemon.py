@@ -205,7 +205,8 @@ class Daemon:
         if kind == "cluster" and (cluster := probes.clusters.get(name)):
             memory = self._cycle.memory
             doubted, working = memory.doubted.get(name, frozenset()), self._cycle.still_working
-            seen = await cluster.poll(suspects(memory, name), self._cycle.proving(name), doubted, working)
+            inquiries = memory.inquiries.get(name, frozenset())
+            seen = await cluster.poll(suspects(memory, name), self._cycle.proving(name), doubted, working, inquiries)
             if self._components.probes.clusters.get(name) is cluster:  # else it was replaced
                 self.board.put_cluster(seen, late=late)
         elif kind == "github" and (connection := probes.github.get(name)):

@@ -17,6 +17,7 @@ from monitor.model.github import (
 from monitor.model.job_log import EndedJob, JobReport, LogGap
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
+from monitor.model.pipeline import Inquiry
 from monitor.model.request import Request
 from monitor.model.runner_versions import RunnerVersions
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunsAtWork, RunSearch, RunsOn
@@ -54,6 +55,7 @@ class ClusterProbe(Protocol):
         proving: frozenset[str] = frozenset(),
         doubted: frozenset[str] = frozenset(),
         working: frozenset[str] = frozenset(),
+        inquiries: frozenset[Inquiry] = frozenset(),
     ) -> ClusterObservation:
         """Poll once.
 
@@ -62,6 +64,7 @@ class ClusterProbe(Protocol):
             proving: names at GitHub of the scale sets whose job starts should be detected.
             doubted: names at GitHub of the scale sets whose runners should be counted one by one.
             working: names of the runners on lost nodes whose job GitHub still shows as running.
+            inquiries: the gaps in the runner pipeline whose evidence should be read.
         """
 
     async def runs(self) -> RunsAtWork:

@@ -17,6 +17,7 @@ from monitor.model.fleet import Member
 from monitor.model.flow import RECENT, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
+from monitor.model.pipeline import UNKNOWN_PIPELINE
 from monitor.model.records import DELAYED_AFTER, PoolJobs, UnfinishedJob
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.verdict import GateState, Health
@@ -121,6 +122,16 @@ def blocked_jobs(readings: PoolReadings, recorded: Sequence[UnfinishedJob]) -> l
     times = readings.flow(member).blocked
     known = sum(job.member == member.name for job in recorded) if times else 0
     return [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[known:]]
+
+
+def behind_stuck_runners(readings: PoolReadings, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
+    """Return the further jobs that wait although a runner is running for them, as the pipeline's gap shows."""
+    jobs = []
+    for member in readings.pool.members:
+        if gap := readings.assessment.pipelines.get(member.name, UNKNOWN_PIPELINE).gap:
+            jobs += [UnfinishedJob(member.name, JobState.QUEUED, since) for since in gap.queued_at]
+    # The recorded jobs may be the same ones. The flow notices the newest, whose runners are still starting.
+    return sorted(jobs, key=queued_since)[: max(0, len(jobs) - len(recorded))]
 
 
 def _without_runner(readings: PoolReadings, named: Counter[str], members: Sequence[Member]) -> dict[str, int]:

@@ -11,13 +11,20 @@ from monitor.decide.stranded_jobs import strands
 from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import Flow
 from monitor.model.job_place import JobState
+from monitor.model.pipeline import UNKNOWN_PIPELINE
 from monitor.model.records import DELAYED_AFTER, UNKNOWN_JOBS, PoolJobs, UnfinishedJob
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import KEEPS_UP, Service
 from monitor.model.switch import Intent, PoolState
 from monitor.model.verdict import Assessment, GateState, Health
 from monitor.records.alert_names import is_chore
-from monitor.records.counted_jobs import blocked_jobs, completed_from_list, counted_jobs, with_stranded
+from monitor.records.counted_jobs import (
+    behind_stuck_runners,
+    blocked_jobs,
+    completed_from_list,
+    counted_jobs,
+    with_stranded,
+)
 from monitor.records.named_jobs import being_rerun, named_jobs, without_started
 from monitor.records.pool_readings import PoolReadings, queued_since
 from monitor.records.usage import Runners
@@ -103,6 +110,8 @@ def _record(readings: PoolReadings, before: PoolJobs, reruns: Sequence[RescuedRu
     if blocked := blocked_jobs(readings, waiting):
         waiting = sorted([*waiting, *blocked], key=queued_since)
     waiting = with_stranded(readings, completed_from_list(readings, waiting))
+    if stuck := behind_stuck_runners(readings, waiting):
+        waiting = sorted([*waiting, *stuck], key=queued_since)
     lost = [job for job in named if job.state is JobState.LOST]
     flows = [readings.flow(member) for member in opened]
     counts = (_busy(readings.flow(member), readings.runners.get(member.name)) for member in readings.pool.members)
@@ -147,6 +156,9 @@ def _held_up(readings: PoolReadings, member: Member, jobs: Sequence[UnfinishedJo
         return True
     patience = readings.thresholds(member).queue_age
     if member.name in before.held_up:
+        # Behind stuck runners, the wait falls with each job that arrives, although nothing is fixed.
+        if (gap := readings.assessment.pipelines.get(member.name, UNKNOWN_PIPELINE).gap) and gap.queued_at:
+            return True
         patience = min(patience / 2, _RECOVERED_BELOW.get(readings.flow(member).service, math.inf))
     own = (job for job in jobs if job.member == member.name)
     return any(job.state is JobState.STRANDED or readings.assessment.at - job.since >= patience for job in own)

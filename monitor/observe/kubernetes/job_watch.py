@@ -17,13 +17,11 @@ from monitor.observe.kubernetes import list_reader
 from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS, EphemeralRunner
 from monitor.observe.kubernetes.list_reader import Query
 from monitor.observe.kubernetes.run_sizes import RunSizes
+from monitor.observe.kubernetes.runner_census import SECONDS_PER_POLLED_RUNNER, RunnerTracker
 from monitor.observe.kubernetes.runner_lives import RunnerLives
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE, Key
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.kubernetes.watch import MOST_NAMESPACES, Watch
-
-SECONDS_PER_POLLED_RUNNER = 0.05
-"""A list has 8 kB for each runner, so 5,000 runners are polled only every 250 s."""
 
 _SHORTEST_GAP = 5.0
 """Seconds without data in which no runner can start, run a job and go."""
@@ -48,8 +46,16 @@ class _Runners:
     """
 
     def __init__(
-        self, transport: KubeTransport, clock: Clock, namespace: str, skew: Callable[[], float], poll: float
+        self,
+        transport: KubeTransport,
+        clock: Clock,
+        namespace: str,
+        skew: Callable[[], float],
+        poll: float,
+        tracker: RunnerTracker,
     ) -> None:
+        self._namespace = namespace
+        self._tracker = tracker
         self._clock = clock
         self._skew = skew
         self._poll = poll
@@ -72,6 +78,11 @@ class _Runners:
         """Seconds without data after which a poll must have failed."""
         return self.interval + 2 * self._poll
 
+    @property
+    def current(self) -> bool:
+        """Whether the runners are known as of the last poll or later."""
+        return self._listed and (self.watch.live or self._clock.now() - self.watch.known_until < 2 * self._poll)
+
     def poll(self) -> None:
         if self.watch.failure is None and self.may_watch:
             self.watch.keep_running()
@@ -88,6 +99,7 @@ class _Runners:
         for runner in items:
             self._see(runner, deleted=False, at=at)
         self.lives.keep_runners({(runner.namespace, runner.name) for runner in items}, at)
+        self._tracker.replace_runners(self._namespace, items)
         self._listed = True
         if now - known_until > _SHORTEST_GAP:
             polled = recent and (self.watch.failure is not None or not self.may_watch)
@@ -97,6 +109,7 @@ class _Runners:
         self._see(item, deleted=deleted, at=self._clock.now() - self._skew() if prompt else None)
 
     def _see(self, runner: EphemeralRunner, *, deleted: bool, at: float | None) -> None:
+        self._tracker.see_runner(runner, deleted=deleted)
         new_job = self.lives.see_runner(runner, deleted=deleted, at=at)
         if new_job:
             self.started.append(runner)
@@ -122,12 +135,18 @@ class JobWatch:
         self._clock = clock
         self._skew = skew
         self._poll = timing.poll
+        self.tracker = RunnerTracker(access.runner_namespaces, lambda: clock.now() - skew())
         names = access.runner_namespaces or ("",)
-        self._namespaces = {name: _Runners(transport, clock, name, skew, timing.poll) for name in names}
+        self._namespaces = {name: _Runners(transport, clock, name, skew, timing.poll, self.tracker) for name in names}
         for name in names[MOST_NAMESPACES:]:
             self._namespaces[name].may_watch = False
         self._ended: list[EndedJob] = []
         self._dropped: LogGap | None = None
+
+    @property
+    def current(self) -> bool:
+        """Whether ``tracker`` has the present EphemeralRunners of all namespaces."""
+        return all(runners.current for runners in self._namespaces.values())
 
     def lives_in(self, namespace: str) -> RunnerLives:
         """Return where the pods of a configured namespace are reported."""
