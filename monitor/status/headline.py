@@ -38,11 +38,8 @@ from monitor.records.jobs import open_clusters
 from monitor.records.overview import open_incidents
 from monitor.records.unaffected import is_unaffected
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
-<<<<<<< Updated upstream
 from monitor.status.coverage import with_coverage
-=======
 from monitor.status.good_news import github_coverage, late_jobs, unread_sources, unready_nodes
->>>>>>> Stashed changes
 from monitor.status.outlook import progress, stopped_because
 from monitor.status.pools import Capacity, up_to_date
 from monitor.status.schema import HeadlineDoc
@@ -78,13 +75,9 @@ def headline(status: Status) -> HeadlineDoc:
     incident = _leading_incident(general, status)
     if incident is not None:
         general = _in_words_of(incident, general, status)
-<<<<<<< Updated upstream
     found = with_coverage(with_stranded_jobs(general, status), status)
-=======
-    found = with_stranded_jobs(general, status)
     if (nodes := unready_nodes(status)) not in found.sentence:
         found = structs.replace(found, sentence=f"{found.sentence} {nodes}".strip())
->>>>>>> Stashed changes
     return structs.replace(found, attention=_attention(found, status))
 
 
@@ -863,14 +856,7 @@ def _healthy_summary(status: Status) -> str:
     chores = sum(chore.severity is not Severity.INFO for chore in status.records.checklist)
     sentences = [
         f"{count(pools, 'pool')} in {count(clusters, 'cluster')}.",
-<<<<<<< Updated upstream
-        "GitHub is reachable."
-        if status.fleet.connections
-        else "Only the clusters are monitored, because there is no GitHub token.",
-=======
         github_coverage(status),
-        f"{count(chores, 'item')} on the checklist." if chores else "No action needed.",
->>>>>>> Stashed changes
     ]
     if chores:
         sentences.append(f"{count(chores, 'item')} on the checklist.")

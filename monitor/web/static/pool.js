@@ -34,11 +34,8 @@ export function pool(status, name) {
     mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
     notices(status, name),
     keyFigures(item, row),
-<<<<<<< Updated upstream
-    poolCapacity(item),
-=======
     pipelines(item),
->>>>>>> Stashed changes
+    poolCapacity(item),
     poolCharts(name, alone),
     card("Clusters", null, members(item)),
     alone ? problems(item) : card("Failover", null, h("div", { class: "card-body" }, failover(item))),
