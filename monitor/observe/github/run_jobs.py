@@ -7,7 +7,7 @@ time (open-telemetry/opentelemetry-java-instrumentation#18649, MeltanoLabs/tap-g
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
-from monitor.model.errors import Transient
+from monitor.model.errors import Transient, Unreachable
 from monitor.model.signal import UnknownCause
 from monitor.observe.github.budget import Meter
 from monitor.observe.github.client import PER_PAGE, GitHubClient
@@ -34,8 +34,8 @@ async def with_smaller_pages(
         try:
             return await read(size)
         except Transient as error:
-            timed_out = after_timeout and error.cause is UnknownCause.TIMEOUT
-            if error.retry_after is not None or not (timed_out or error.cause is UnknownCause.SERVER_ERROR):
+            may_help = after_timeout if isinstance(error, Unreachable) else error.cause is UnknownCause.SERVER_ERROR
+            if error.retry_after is not None or not may_help:
                 raise
     return await read(PAGE_SIZES[-1])
 
