@@ -41,7 +41,9 @@ ACHIEVED = gauge(
     "Absent without jobs.",
     "pool",
 )
-JOBS = counter("objective_jobs_total", "Total started jobs with a known or estimated queue time.", "pool")
+JOBS = counter(
+    "objective_jobs_total", "Total started jobs, and late jobs that left the queue without starting.", "pool"
+)
 ON_TIME = counter("objective_jobs_on_time_total", "Total started jobs that met the queue time objective.", "pool")
 RUNNER_TIME = counter("runner_seconds_total", "Total runner uptime, in seconds.", "pool", "region")
 IDLE_TIME = counter("runner_idle_seconds_total", "Total time that runners spent idle, in seconds.", "pool", "region")

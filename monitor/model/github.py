@@ -390,7 +390,9 @@ class GitHubObservation:
         runner_version_ends: until when GitHub accepts runner versions, by version; None if it has no data. Versions
             that were not looked up are missing.
         waits: by runner group, jobs of the sentinel repositories that were seen to have started since the last poll, by
-            queue time, as in ``JobCounts.waits``; ``scale_set_waits`` has them by ``scale_set_key``.
+            queue time, as in ``JobCounts.waits``.
+        job_starts: when those jobs were queued and started, by ``scale_set_key`` and by the name of their runner.
+            Jobs that several scale sets could have taken are left out.
         unroutable: by scale set, queued jobs of the sentinel repositories that name it among their labels and match no
             scale set; ``contested`` has their label lists.
         overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
@@ -403,7 +405,7 @@ class GitHubObservation:
             allows. They are not in ``queue``.
         held_jobs: ids of the jobs that this poll saw waiting for an approval or for their turn, not for a runner.
         listed_after_start: by ``scale_set_key``, for how many seconds in total GitHub went on listing the jobs of
-            ``scale_set_waits`` as queued.
+            ``job_starts`` as queued.
     """
 
     connection: str
@@ -425,7 +427,7 @@ class GitHubObservation:
     overtaken: Mapping[str, float] = field(default_factory=dict)
     unroutable: Mapping[str, QueuedJobs] = field(default_factory=dict)
     runners_skipped: tuple[str, ...] = ()
-    scale_set_waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    job_starts: Mapping[str, Mapping[str, tuple[float, float]]] = field(default_factory=dict)
     lists_read_at: Mapping[str, float] = field(default_factory=dict)
     outcomes: Mapping[str, JobCounts] = field(default_factory=dict)
     kinds: tuple[JobKind, ...] = ()

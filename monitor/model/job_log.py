@@ -4,10 +4,9 @@ Rows come late and miss the jobs that never started, so no decision and no objec
 The structs are stored by position, so fields are only added at their end. Times are whole seconds since the epoch.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
-from itertools import pairwise
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -22,6 +21,9 @@ NAME_LENGTH: Final = 120
 
 OTHERS: Final = "(others)"
 """The name under which small workflows or repositories are totalled on a day that has too many to store."""
+
+_CONNECTS_WITHIN: Final = 20
+"""Seconds after its container's start within which a runner takes a job that is already queued."""
 
 
 class Outcome(StrEnum):
@@ -43,22 +45,22 @@ class WaitParts(NamedTuple):
     Attributes:
         limit: no runner existed, because the scale set was at ``maxRunners``.
         arc: no runner existed for another reason. GitHub had not assigned the job, or ARC had not created one.
+        admission: the runner had no pod. A ResourceQuota or a webhook refused it, or ARC had not created it yet.
         node: the runner's pod had no node.
         start: image pull and start of the container.
         connect: the runner was connecting to GitHub and taking the job.
-        unknown: the times of the runner or its pod were not seen.
+        job_pod: a runner had taken the job, whose own pod was pending (kubernetes container mode).
+        unknown: what it waited for was not recorded.
     """
 
     limit: int = 0
     arc: int = 0
+    admission: int = 0
     node: int = 0
     start: int = 0
     connect: int = 0
+    job_pod: int = 0
     unknown: int = 0
-
-    def plus(self, more: "WaitParts") -> "WaitParts":
-        """Return the sum of each part."""
-        return WaitParts(*map(int.__add__, self, more))
 
 
 class JobRow(Struct, frozen=True, array_like=True, gc=False):
@@ -79,6 +81,9 @@ class JobRow(Struct, frozen=True, array_like=True, gc=False):
         cause: a value of ``LossCause``, or ``JOB_POD_NEVER_STARTED``; empty if the cluster did nothing to the job.
         at_limit: whether its scale set was at ``maxRunners`` just before its runner was created.
         min_runners: that of its scale set when the job ended, like ``max_runners``, which is None without a limit.
+        pod_at: when the runner's pod was created.
+        job_pod_wait: seconds after ``started_at`` for which the job's own pod was pending, to within a poll.
+        unwatched: whether its scale set wasn't watched when its runner was created, so that ``at_limit`` is unknown.
     """
 
     at: int
@@ -104,6 +109,9 @@ class JobRow(Struct, frozen=True, array_like=True, gc=False):
     node: str = ""
     min_runners: int | None = None
     max_runners: int | None = None
+    pod_at: int | None = None
+    job_pod_wait: int = 0
+    unwatched: bool = False
 
     @property
     def url(self) -> str:
@@ -127,31 +135,62 @@ class JobRow(Struct, frozen=True, array_like=True, gc=False):
 
     @property
     def wait(self) -> int | None:
-        """Its queue time in seconds."""
+        """The seconds until a runner took it, as GitHub reports them."""
         if self.queued_at is None or self.started_at is None:
             return None
         return max(0, self.started_at - self.queued_at)
 
     @property
-    def wait_parts(self) -> WaitParts | None:
-        """Where its queue time went; None if that time is unknown.
+    def estimated_wait(self) -> int | None:
+        """The same by its runner's own times. It misses the time before the runner existed, as at ``maxRunners``."""
+        if self.runner_at is None or self.started_at is None:
+            return None
+        # Without warm runners, a runner only exists while a job needs it.
+        if self.min_runners != 0:
+            if self.container_at is None:
+                return None
+            if self.started_at - self.container_at > _CONNECTS_WITHIN:
+                return 0
+        return max(0, self.started_at - self.runner_at)
+
+    @property
+    def queue_time(self) -> int | None:
+        """The seconds that it waited for a runner and for its own pod. It is an estimate if ``wait`` is None."""
+        wait = self.estimated_wait if self.queued_at is None else self.wait
+        return None if wait is None else wait + self.job_pod_wait
+
+    def wait_steps(self) -> Iterator[tuple[str, int, int]]:
+        """Yield each step of its queue time in order: the field of ``WaitParts``, its start and its end.
 
         A runner is not created for a particular job, so each step counts only as far as this job waited for it. If the
         runner was created at 0 s and got a node at 60 s, a job that was queued at 45 s waited 15 s for the node.
         """
-        if self.queued_at is None or (wait := self.wait) is None:
-            return None
-        marks = [0]
-        for step_ended_at in (self.runner_at, self.node_at, self.container_at):
-            if step_ended_at is None:
+        if self.started_at is None or (seconds := self.queue_time) is None:
+            return
+        since = self.started_at + self.job_pod_wait - seconds
+        steps = (
+            ("limit" if self.at_limit else "unknown" if self.unwatched else "arc", self.runner_at),
+            ("admission", self.pod_at or self.runner_at),  # rows of older releases have no pod_at
+            ("node", self.node_at),
+            ("start", self.container_at),
+            ("connect", self.started_at),
+        )
+        for part, ended_at in steps:
+            if ended_at is None:
+                yield "unknown", since, self.started_at
                 break
-            marks.append(min(wait, max(marks[-1], step_ended_at - self.queued_at)))
-        else:
-            marks.append(wait)
-        steps = [later - earlier for earlier, later in pairwise(marks)]
-        no_runner, node, start, connect = (*steps, 0, 0, 0, 0)[:4]
-        limit = no_runner if self.at_limit else 0
-        return WaitParts(limit, no_runner - limit, node, start, connect, wait - marks[-1])
+            until = min(self.started_at, max(since, ended_at))
+            yield part, since, until
+            since = until
+        yield "job_pod", self.started_at, self.started_at + self.job_pod_wait
+
+    @property
+    def wait_parts(self) -> WaitParts | None:
+        """Where its queue time went; None if that time is unknown."""
+        seconds: dict[str, int] = {}
+        for part, since, until in self.wait_steps():
+            seconds[part] = seconds.get(part, 0) + until - since
+        return WaitParts(**seconds) if seconds else None
 
 
 class EndedJob(NamedTuple):
@@ -160,6 +199,10 @@ class EndedJob(NamedTuple):
     namespace: str
     scale_set: str
     row: JobRow
+
+
+StartedRows = Mapping[tuple[str, str], Sequence[JobRow]]
+"""Jobs that have just got a runner, by namespace and name of their AutoscalingRunnerSet. ``at`` is their start."""
 
 
 class JobReport(NamedTuple):
@@ -190,7 +233,8 @@ class JobTotals(Struct, frozen=True, array_like=True, gc=False):
     Attributes:
         day: the start of the day in UTC.
         concluded: the jobs whose outcome is known. ``failed``, ``cancelled`` and ``lost`` are separate parts of them.
-        timed: the jobs whose queue time is known; ``waited`` is the sum over those.
+        timed: the jobs whose queue time GitHub has reported; that of the ``estimated`` ones comes from their runners.
+        waited: six of the ``wait_parts``. Older releases refuse a longer list, so the other two have their own fields.
     """
 
     day: int = 0
@@ -204,12 +248,15 @@ class JobTotals(Struct, frozen=True, array_like=True, gc=False):
     cancelled: int = 0
     lost: int = 0
     timed: int = 0
-    waited: WaitParts = WaitParts()
+    waited: tuple[int, ...] = (0,) * 6
+    admission: int = 0
+    job_pod: int = 0
+    estimated: int = 0
 
     @classmethod
     def of(cls, row: JobRow) -> "JobTotals":
         """Return the totals of a single job."""
-        outcome, parts = row.outcome, row.wait_parts
+        outcome, parts = row.outcome, row.wait_parts or WaitParts()
         return cls(
             day=row.at - row.at % DAY,
             pool=row.pool,
@@ -221,8 +268,11 @@ class JobTotals(Struct, frozen=True, array_like=True, gc=False):
             failed=int(outcome is Outcome.FAILURE),
             cancelled=int(outcome is Outcome.CANCELLED),
             lost=int(outcome is Outcome.LOST),
-            timed=int(parts is not None),
-            waited=parts or WaitParts(),
+            timed=int(row.wait is not None),
+            waited=(parts.limit, parts.arc, parts.node, parts.start, parts.connect, parts.unknown),
+            admission=parts.admission,
+            job_pod=parts.job_pod,
+            estimated=int(row.wait is None and row.estimated_wait is not None),
         )
 
     def __add__(self, more: "JobTotals") -> "JobTotals":
@@ -239,8 +289,17 @@ class JobTotals(Struct, frozen=True, array_like=True, gc=False):
             cancelled=self.cancelled + more.cancelled,
             lost=self.lost + more.lost,
             timed=self.timed + more.timed,
-            waited=self.waited.plus(more.waited),
+            waited=tuple(map(int.__add__, self.waited, more.waited)),
+            admission=self.admission + more.admission,
+            job_pod=self.job_pod + more.job_pod,
+            estimated=self.estimated + more.estimated,
         )
+
+    @property
+    def wait_parts(self) -> WaitParts:
+        """Where the queue time of the ``timed`` and the ``estimated`` jobs went."""
+        limit, arc, node, start, connect, unknown = self.waited
+        return WaitParts(limit, arc, self.admission, node, start, connect, self.job_pod, unknown)
 
     @property
     def sampled(self) -> bool:

@@ -14,7 +14,7 @@ from monitor.model.github import (
     Run,
     StatusObservation,
 )
-from monitor.model.job_log import EndedJob, JobReport, LogGap
+from monitor.model.job_log import EndedJob, JobReport, LogGap, StartedRows
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.pipeline import Inquiry
@@ -81,10 +81,13 @@ class ClusterProbe(Protocol):
 
 
 class ClusterJobs(Protocol):
-    """What a cluster shows of its jobs, for the job log. No method sends a request."""
+    """What a cluster shows of its jobs, for the job log and the objective. No method sends a request."""
 
     def take_ended(self) -> list[EndedJob]:
         """Return the jobs that have ended since the last call."""
+
+    def take_starts(self) -> StartedRows | None:
+        """Return the jobs that have got a runner since the last call; None while no runners can be read."""
 
     def take_gaps(self) -> list[LogGap]:
         """Return the periods in which jobs were missed since the last call, including one that has not ended."""

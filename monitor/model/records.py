@@ -49,9 +49,10 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
 
     Attributes:
         seconds: for how long the pool was watched.
-        waits: started jobs by queue time, in the buckets of ``WAITS``.
+        waits: jobs by queue time, in the buckets of ``WAITS``: those that started, and those that left the queue
+            after they had missed the objective.
         on_time: those of them that met the objective as it was configured then, minus ``overturned``.
-        estimated: those of them whose queue time was inferred from the queue, not reported by GitHub.
+        estimated: those of them whose queue time was inferred from their runner or the queue, not reported by GitHub.
         queued: the most jobs that were queued at once, a lower bound; ``oldest`` is the longest wait among them.
         running: the most jobs that ran at once.
         limit: the highest sum of ``maxRunners`` of the open members.
@@ -61,6 +62,8 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
         lost: jobs that lost their runner, by cause.
         overturned: jobs that counted as on time in an earlier sample, and then missed the objective because their own
             pod did not start. So ``on_time`` can be negative in a short period.
+        partial: those of the ``seconds`` in which jobs could start or be late without any source showing it.
+        absent: further seconds in which no daemon ran.
     """
 
     seconds: int = 0
@@ -79,6 +82,8 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     unseen: int = 0
     lost: LossCounts = ()
     overturned: int = 0
+    partial: int = 0
+    absent: int = 0
 
     def __add__(self, more: "Sample") -> "Sample":
         """Return the sample of this period and the following one."""
@@ -99,16 +104,24 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
             unseen=self.unseen + more.unseen,
             lost=add_waits(self.lost, more.lost),
             overturned=self.overturned + more.overturned,
+            partial=self.partial + more.partial,
+            absent=self.absent + more.absent,
         )
 
     @property
     def approximate(self) -> bool:
         """Whether some queue times are estimated, or there was no data on jobs for minutes."""
-        return self.estimated > 0 or self.unseen >= UNSEEN_MATTERS
+        return self.estimated > 0 or max(self.unseen, self.partial) >= UNSEEN_MATTERS
+
+    @property
+    def coverage(self) -> float:
+        """The share of the time in which the jobs of all repositories were seen. A quick restart doesn't count."""
+        missed = self.partial + self.absent
+        return 1.0 if missed < UNSEEN_MATTERS else 1 - missed / (self.seconds + self.absent)
 
     @property
     def started(self) -> int:
-        """Number of started jobs whose queue time is known."""
+        """Number of jobs whose queue time is final."""
         return sum(self.waits)
 
     @property
@@ -168,14 +181,14 @@ class Trend:
     Attributes:
         hour: the queue times in the newest hour with jobs, which began ``hour_at``.
         hourly: by the start of each hour of the last day, the 95th percentile of its queue time.
-        daily: by the start of each day of the objective, its started jobs and those of them that started in time.
+        daily: by the start of each day of the objective, the figures that it needs.
         estimated_at: the start of the newest sample that is approximate.
     """
 
     hour_at: int = 0
     hour: Sample = NO_SAMPLE
     hourly: Mapping[int, int] = field(default_factory=dict)
-    daily: Mapping[int, tuple[int, int]] = field(default_factory=dict)
+    daily: Mapping[int, Sample] = field(default_factory=dict)
     estimated_at: int = 0
 
 

@@ -132,7 +132,8 @@ class JobKeeper:
         url = sources.github[connection].url if connection in sources.github else None
         limits = {"min_runners": scale_set.min_runners, "max_runners": scale_set.max_runners}
         row = replace(job.row, pool=member.pool, server=server_of(url.url) if url else "", **limits)
-        pending = Pending(replace(row, at_limit=self._waits.at_limit(row)), connection, self._waits.queued_after(row))
+        row = replace(row, at_limit=self._waits.at_limit(row), unwatched=self._waits.unwatched(row))
+        pending = Pending(row, connection, self._waits.queued_after(row))
         self._note_runner_set(pending)
         return pending
 

@@ -17,7 +17,8 @@ class WaitPartsDoc(Struct, frozen=True):
     """Where a job's queue time went, in seconds that add up to it.
 
     No runner existed for it during ``limit`` (at ``maxRunners``) and ``arc`` (for any other reason). Then it waited for
-    a ``node``, for the image and the container's ``start``, and for the runner to ``connect``. ``unknown`` is the rest.
+    the ``admission`` of the runner's pod, for a ``node``, for the image and the container's ``start``, for the runner
+    to ``connect``, and for its own ``job_pod``. ``unknown`` is the time that wasn't recorded.
     """
 
     limit: int
@@ -26,6 +27,8 @@ class WaitPartsDoc(Struct, frozen=True):
     start: int
     connect: int
     unknown: int
+    admission: int = 0
+    job_pod: int = 0
 
 
 class JobDoc(Struct, frozen=True):
@@ -35,6 +38,7 @@ class JobDoc(Struct, frozen=True):
     ``cancelled``, ``lost`` or ``unknown``; ``conclusion`` is GitHub's own word. The ``cause`` of a lost job is
     ``node-gone``, ``evicted``, ``drained``, ``out-of-memory``, ``out-of-disk`` or ``job-pod-never-started``.
     ``runner_at``, ``node_at`` and ``container_at`` are when its runner was created, got a node and began to run.
+    If GitHub hasn't reported ``queue_seconds``, ``estimated_queue_seconds`` and ``waited`` come from these times.
     """
 
     at: int
@@ -61,6 +65,7 @@ class JobDoc(Struct, frozen=True):
     runner_seconds: int | None
     queue_seconds: int | None
     waited: WaitPartsDoc | None
+    estimated_queue_seconds: int | None = None
 
 
 class JobGapDoc(Struct, frozen=True):
@@ -115,7 +120,8 @@ def job_doc(row: JobRow) -> JobDoc:
         started_at=row.started_at,
         ended_at=row.ended_at,
         runner_seconds=row.runner_seconds,
-        queue_seconds=row.wait,
+        queue_seconds=None if row.wait is None else row.queue_time,
+        estimated_queue_seconds=row.queue_time if row.wait is None else None,
         waited=None if parts is None else WaitPartsDoc(**parts._asdict()),
     )
 
@@ -145,8 +151,8 @@ async def list_jobs(
     if longest_waits:
         rows: list[JobRow] = []
         async for batch in log.batches(wanted):
-            rows += (row for row in batch if row.wait)
-            rows = heapq.nlargest(limit or len(rows), rows, key=lambda row: (row.wait, row.at))
+            rows += (row for row in batch if row.queue_time)
+            rows = heapq.nlargest(limit or len(rows), rows, key=lambda row: (row.queue_time, row.at))
     elif limit is None and not cursor:
         rows = (await log.rows(wanted))[::-1]
     else:

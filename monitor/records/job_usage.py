@@ -18,8 +18,10 @@ from monitor.records.schema import FiguresDoc, JobUsageDoc, UsageDayDoc, UsageLi
 _PARTS: Final = {
     "limit": ("At maxRunners", "Raise maxRunners. A higher limit adds almost no runner hours."),
     "arc": ("Waiting for ARC", "Check that the listener and the controller aren't short of CPU or restarting."),
+    "admission": ("Pod admission", "Check the ResourceQuotas and admission webhooks of the runners' namespace."),
     "node": ("Waiting for a node", "Keep spare nodes or warm runners (minRunners), or use nodes that boot faster."),
     "start": ("Image and start", "Use a smaller runner image, pull it onto nodes in advance, or raise minRunners."),
+    "job_pod": ("Waiting for a job pod", "Leave room for job pods on the nodes, and pull their images in advance."),
     "incident": ("In an incident", "Review this period's incidents for causes that repeat."),
     "unknown": ("Cause not recorded", ""),
 }
@@ -112,17 +114,12 @@ async def read_incident_waits(
     return waits
 
 
-def seconds_within(row: JobRow, periods: Iterable[tuple[float, float]]) -> dict[str, int]:
+def seconds_within(row: JobRow, periods: Sequence[tuple[float, float]]) -> dict[str, int]:
     """Return for each part of a job's wait the seconds that fall into these periods."""
-    begin, started_at = row.queued_at or 0, row.started_at or 0
-    overlapping = [(since, until) for since, until in periods if since < started_at and until > begin]
-    if not overlapping or (parts := row.wait_parts) is None:
-        return {}
-    within = {}
-    for part, seconds in parts._asdict().items():  # the parts follow each other in this order
-        overlap = sum(max(0, min(begin + seconds, until) - max(begin, since)) for since, until in overlapping)
-        within[part] = min(seconds, round(overlap))
-        begin += seconds
+    within = Counter[str]()
+    for part, begin, end in row.wait_steps():
+        overlap = sum(max(0, min(end, until) - max(begin, since)) for since, until in periods)
+        within[part] += min(end - begin, round(overlap))
     return within
 
 
@@ -248,7 +245,7 @@ def _wait_shares(period: Period) -> list[WaitShareDoc]:
     """Return where the queue time went; nothing if no job's is known."""
     seconds = defaultdict[str, float](float)
     for totals, weight in period.shares:
-        for part, waited in zip(totals.waited._fields, totals.waited, strict=True):
+        for part, waited in zip(totals.wait_parts._fields, totals.wait_parts, strict=True):
             seconds[part] += weight * waited
     for in_incidents in period.in_incidents.values():
         for part, waited in in_incidents.items():
@@ -260,7 +257,7 @@ def _wait_shares(period: Period) -> list[WaitShareDoc]:
     return [
         WaitShareDoc(part, title, round(seconds[part] / MINUTE, 1), round(100 * seconds[part] / whole, 1))
         for part, (title, _) in _PARTS.items()
-        if whole and (seconds[part] or part != "unknown")
+        if whole and (seconds[part] or part not in {"admission", "job_pod", "unknown"})
     ]
 
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import structlog
 
 from monitor.model.errors import MonitorError
-from monitor.model.ports import Store
+from monitor.model.ports import ClusterJobs, Store
 from monitor.model.records import (
     DELAYED_AFTER,
     NO_SAMPLE,
@@ -81,15 +81,16 @@ class Keeper:
         self._saved_at = -math.inf
         self._retry_at = -math.inf
 
-    async def update(self, status: Status) -> Records:
-        """Add one cycle and return the records."""
+    async def update(self, status: Status, clusters: Mapping[str, ClusterJobs] | None = None) -> Records:
+        """Add one cycle and return the records. The ``clusters`` show which jobs have started."""
         await self._read(status)
         self._note_leader(status)
         runners = runners_of(status)
         self._jobs = record_jobs(
             self._jobs, status.fleet, status.assessment, status.pools, status.switches, status.owed, runners
         )
-        step = self._sampler.step(status, self._jobs, runners)
+        starts = {name: cluster.take_starts() for name, cluster in (clusters or {}).items()}
+        step = self._sampler.step(status, self._jobs, runners, starts)
         entries = () if status.follows else self._tracker.update(status, self._jobs, step)
         self._entries.extend(entries if status.leader else ())
         self._add(status, step)
@@ -162,11 +163,12 @@ class Keeper:
             return
         if since < last.until <= self._at and not self._unsaved:
             self._since = last.until  # else the archive would take the whole slot for a repeated one
+        self._sampler.count_from(last.until)
         gap = max(0, round(since - last.until))
         for name in self._jobs:
             # During a backlog, many late jobs can start in a gap however short.
             late = gap and last.samples.get(name, NO_SAMPLE).oldest > DELAYED_AFTER
-            unseen = Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap)
+            unseen = Sample(unseen=max(gap, UNSEEN_MATTERS) if late else gap, absent=gap)
             self._slot[name] = self._slot.get(name, NO_SAMPLE) + unseen
 
     async def _read(self, status: Status) -> None:

@@ -133,7 +133,8 @@ def current_trend(records: Records, pool: str) -> Trend:
 def pool_objective(status: Status, pool: Pool, trend: Trend) -> ObjectiveDoc:
     """Return a pool's objective with what was achieved in the last days."""
     estimated = trend.estimated_at >= objective_since(status.at)
-    return objective_doc(status.fleet, pool, *achieved(trend, status.at), estimated=estimated)
+    total = achieved(trend, status.at)
+    return objective_doc(status.fleet, pool, total.jobs, total.on_time, estimated=estimated, coverage=total.coverage)
 
 
 def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolRowDoc:

@@ -5,7 +5,7 @@ a while after a job was created, and the job did not start, then it was held and
 behind, a hold is known only if a poll of GitHub has seen it.
 """
 
-from collections import OrderedDict, defaultdict, deque
+from collections import OrderedDict, defaultdict
 from typing import Final
 
 from monitor.model.fleet import Pool
@@ -16,40 +16,22 @@ from monitor.model.service import KEEPS_UP, Service
 from monitor.model.status import Status
 from monitor.model.verdict import Health, Subject, SubjectKind
 from monitor.records.jobs import open_clusters
+from monitor.records.periods import Periods
 
 UNNOTICED: Final = 60
 """Seconds for which a job can wait without a poll showing it; at least four polls."""
 
-_MOST_PERIODS = 50
 _MOST_HELD = 10_000
-
-
-class _Periods:
-    """The newest periods in which something was the case, or may have been: the time before the first call is one."""
-
-    def __init__(self) -> None:
-        self._periods = deque[tuple[float, float]](maxlen=_MOST_PERIODS)
-
-    def add(self, since: float, until: float, slack: float) -> None:
-        while self._periods and self._periods[-1][1] + slack >= since:
-            since = min(since, self._periods.pop()[0])
-        self._periods.append((since, until))
-
-    def start_of(self, at: float, slack: float) -> float | None:
-        """Return the start of the period that includes a time, give or take ``slack``; None if there is none."""
-        return next((since for since, until in self._periods if since - slack <= at <= until + slack), None)
-
-    def forgotten(self, at: float) -> bool:
-        return not self._periods or at < self._periods[0][0]
 
 
 class PoolWaits:
     """For each pool, when its jobs may have waited, and when it was at ``maxRunners``."""
 
     def __init__(self) -> None:
-        self._behind: dict[str, _Periods] = defaultdict(_Periods)
-        self._full: dict[str, _Periods] = defaultdict(_Periods)
-        self._stopped: dict[str, _Periods] = defaultdict(_Periods)
+        self._behind: dict[str, Periods] = defaultdict(Periods)
+        self._full: dict[str, Periods] = defaultdict(Periods)
+        self._stopped: dict[str, Periods] = defaultdict(Periods)
+        self._watched: dict[str, Periods] = defaultdict(Periods)
         self._held_until: OrderedDict[int, float] = OrderedDict()
         self._at = 0.0
         self._poll = 0.0
@@ -68,6 +50,8 @@ class PoolWaits:
             if any(flow.demand is not None and flow.demand.full and flow.demand.wanted for flow in flows):
                 self._full[name].add(now, now, self._poll)
             for member, flow in zip(pool.members, flows, strict=True):
+                if flow.demand is not None:
+                    self._watched[member.name].add(now, now, self._slack)
                 if flow.service in {Service.STALLED, Service.DOWN}:
                     self._stopped[member.name].add(now, now, self._slack)
         for seen in status.snapshot.github.values():
@@ -89,6 +73,11 @@ class PoolWaits:
         """Return whether a row's pool was at ``maxRunners`` when its runner was created."""
         full = self._full.get(row.pool)
         return full is not None and row.runner_at is not None and full.start_of(row.runner_at, self._poll) is not None
+
+    def unwatched(self, row: JobRow) -> bool:
+        """Return whether a row's runner was created while its scale set wasn't watched, as before a restart."""
+        watched = self._watched[member_name(row.pool, row.cluster)]
+        return row.runner_at is None or watched.start_of(row.runner_at, self._poll) is None
 
     def queued_after(self, row: JobRow) -> int:
         """Return a time before which a row's job was not yet waiting for a runner; 0 if there is no telling."""

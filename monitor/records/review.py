@@ -114,7 +114,9 @@ def _pool(fleet: Fleet, pool: Pool, total: Sample, marks: Iterable[Mark]) -> Poo
     return PoolReviewDoc(
         name=pool.name,
         watched_hours=_hours(total.seconds),
-        objective=objective_doc(fleet, pool, total.jobs, total.on_time, estimated=total.approximate),
+        objective=objective_doc(
+            fleet, pool, total.jobs, total.on_time, estimated=total.approximate, coverage=total.coverage
+        ),
         p50=total.started_within(0.5),
         p95=total.started_within(P95),
         estimated=total.approximate,

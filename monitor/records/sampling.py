@@ -1,30 +1,34 @@
 """Turn the flows of consecutive cycles into samples of each pool's jobs.
 
-Queue time runs from a job's creation, which only GitHub reports. A listener's histogram starts when the job is
-assigned, so it misses the wait for a free runner. Without GitHub's times, queue time is estimated from the queue.
-Jobs that are still queued count once they have missed the objective.
+Queue time runs from a job's creation. ``started_jobs`` counts the jobs that got a runner, and ``overdue_jobs`` those
+that have missed the objective without one. A listener's histogram is not used: it misses the wait for a free runner.
 """
 
 import math
-from collections.abc import Collection, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import reduce
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow, JobCounts, Tally, waited
-from monitor.model.github import GitHubObservation, QueuedJobs, pool_queues, scale_set_key
-from monitor.model.losses import LossCounts, RunnerLoss, count_losses
+from monitor.model.github import GitHubObservation, scale_set_key
+from monitor.model.job_log import JobRow, StartedRows
+from monitor.model.losses import RunnerLoss, count_losses
 from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
 from monitor.model.status import Status
-from monitor.records.jobs import shows_queue
+from monitor.records.jobs import open_clusters
 from monitor.records.late_job_pods import LateJobPods
 from monitor.records.objective import objective_seconds
-from monitor.records.pool_readings import BEHIND
+from monitor.records.overdue_jobs import OverdueJobs
+from monitor.records.started_jobs import StartedJobs
 from monitor.records.usage import Runners
 
-LISTS_COUNT_FOR = 6 * 3600.0
-"""Seconds after a member's last job in a sentinel repository for which only those jobs count, and no estimates."""
+REPORTED_WITHIN = 3
+"""Polls for which a start that a cluster shows waits for GitHub's report of it."""
 
 LONGEST_STEP = 4
 """Cycles that one sample may cover. What happened in a longer pause was not watched."""
@@ -46,13 +50,16 @@ class CycleSamples:
     overcounted: Mapping[str, float] = field(default_factory=dict)
 
 
-class _Jobs(NamedTuple):
-    """The jobs of a member in one cycle; ``ended`` is None if no source counts them."""
+ClusterStarts = Mapping[str, StartedRows | None]
+"""The result of ``ClusterJobs.take_starts`` by cluster."""
+
+
+class _Reported(NamedTuple):
+    """What GitHub or a listener has reported of a member in one cycle; ``ended`` is None if neither counts jobs."""
 
     waits: tuple[int, ...]
-    estimated: bool
     ended: JobCounts | None
-    overturned: int = 0
+    by_webhook: bool = False
 
 
 class Sampler:
@@ -62,24 +69,48 @@ class Sampler:
         self._at: int | None = None
         self._flows: Mapping[str, Flow] = {}
         self._github: Mapping[str, GitHubObservation] = {}
-        self._listed_at: dict[str, float] = {}
-        self._full_since: dict[str, float] = {}
+        self._counts_from = math.inf
+        self._started: dict[str, StartedJobs] = defaultdict(StartedJobs)
+        self._overdue: dict[str, OverdueJobs] = defaultdict(OverdueJobs)
         self._late_pods = LateJobPods()
         self._losses: dict[str, tuple[RunnerLoss, ...]] = {}
 
-    def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> CycleSamples:
+    def count_from(self, at: float) -> None:
+        """Also count the jobs that started between this time and the first cycle, as far as the clusters show them."""
+        self._counts_from = min(self._counts_from, at)
+
+    def step(
+        self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners], starts: ClusterStarts
+    ) -> CycleSamples:
         """Return what has happened since the previous call."""
         now, longest = int(status.at), round(LONGEST_STEP * status.fleet.timing.cycle)
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
         samples, failed = {}, {}
-        whole_queues = {name for name, seen in status.snapshot.github.items() if _queue_is_whole(seen)}
+        self.count_from(now)
+        read_in_part = {name for name, seen in status.snapshot.github.items() if _queue_is_partial(seen)}
         for pool in status.fleet.pools.values():
-            objective = objective_seconds(status.fleet, pool)
-            jobs = {member.name: self._with_late_pods(status, member, objective, seconds) for member in pool.members}
-            failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
-            lost = count_losses(loss for member in pool.members for loss in self._new_losses(status, member))
             record = records[pool.name]
-            samples[pool.name] = _sample(status, pool, record, runners, seconds, jobs.values(), lost, whole_queues)
+            reported = {member.name: self._reported(status, member) for member in pool.members}
+            ended = {name: own.ended for name, own in reported.items() if own.ended is not None}
+            failed.update({name: own.failed for name, own in ended.items()})
+            uncovered = self._follow_clusters(status, pool, starts)
+            held = any(found.held for member in pool.members if (found := runners.get(member.name)))
+            partial = any(not reported[name].by_webhook for name in uncovered)
+            state = status.pools.get(pool.name)
+            samples[pool.name] = replace(
+                self._queue_times(status, pool, record, reported, seconds),
+                queued=record.queued,
+                oldest=round(record.oldest(status.at) or 0.0),
+                running=record.running,
+                limit=record.limit,
+                usage=_usage(status, pool, runners, seconds),
+                succeeded=sum(own.succeeded for own in ended.values()) if ended else None,
+                failed=sum(own.failed for own in ended.values()) if ended else None,
+                overflow_seconds=seconds if state is not None and state.overflow else 0,
+                unseen=seconds if held or pool.connection in read_in_part else 0,
+                lost=count_losses(loss for member in pool.members for loss in self._new_losses(status, member)),
+                partial=seconds if partial else 0,
+            )
         overcounted = self._overcounted(status)
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
         return CycleSamples(seconds, samples, failed, overcounted)
@@ -106,48 +137,69 @@ class Sampler:
         self._losses[member.name] = counted
         return [loss for loss in counted if loss.runner not in known]
 
-    def _with_late_pods(self, status: Status, member: Member, objective: int, seconds: int) -> _Jobs:
-        """Return a member's jobs, with those that have just missed the objective while waiting for their own pod."""
-        jobs = self._jobs(status, member)
-        late = self._late_pods.step(status, member, _on_time(jobs.waits, objective), objective, seconds)
-        if not any(late):
-            return jobs
-        # Estimates count no start while job pods are pending. GitHub's sample leaves out other repositories.
-        missed = tuple(late.uncounted * count for count in waited(objective + 1)) if jobs.estimated else ()
-        return jobs._replace(waits=add_waits(jobs.waits, missed), overturned=late.counted)
-
-    def _jobs(self, status: Status, member: Member) -> _Jobs:
-        """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
-        key = scale_set_key(member.gate.group, member.scale_set)
+    def _reported(self, status: Status, member: Member) -> _Reported:
+        """Return a member's jobs from webhooks, or else from GitHub's lists of jobs and the member's flow."""
+        key, started = scale_set_key(member.gate.group, member.scale_set), self._started[member.pool]
         seen, earlier = (found.get(member.gate.connection) for found in (status.snapshot.github, self._github))
         if seen is not None and seen.feed is not None and key in seen.feed.by_scale_set:
             known = earlier.feed.by_scale_set.get(key, _NONE) if earlier and earlier.feed else _NONE
             counted = seen.feed.by_scale_set[key].since(known)
-            return _Jobs(counted.waits, estimated=False, ended=counted)
+            started.add_delivered(member.name, counted.started, status.at)
+            return _Reported(counted.waits, counted, by_webhook=True)
         flow = status.assessment.flows.get(member.name, UNKNOWN_FLOW)
-        before = self._flows.get(member.name, flow)
-        ended = None if flow.jobs.read is None else _since(before.jobs, flow.jobs)
-        if seen is not None and key in seen.scale_set_waits and (earlier is None or earlier.at != seen.at):
-            self._listed_at[member.name] = status.at
-            # The first reading has jobs that started before it, which the previous process has counted.
-            return _Jobs(seen.scale_set_waits[key] if earlier else (), estimated=False, ended=ended)
-        wait = self._wait(status, member)
-        # While not all runs can be read, the lists miss late starts, and the figures would look too good.
-        lists_miss_late_jobs = wait is not None and (seen is None or not _queue_is_whole(seen))
-        if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR and not lists_miss_late_jobs:
-            return _Jobs((), estimated=False, ended=ended)
-        return _Jobs(_estimated(status, member, before, flow, ended, wait), estimated=True, ended=ended)
+        ended = None if flow.jobs.read is None else _since(self._flows.get(member.name, flow).jobs, flow.jobs)
+        # The first reading has jobs that started before it, which the previous process may have counted.
+        if seen is None or earlier is None or earlier.at == seen.at or key not in seen.job_starts:
+            return _Reported((), ended)
+        return _Reported(_histogram(started.add_listed(seen.job_starts[key])), ended)
 
-    def _wait(self, status: Status, member: Member) -> float | None:
-        """Return how long the jobs that a member starts now have waited; None if it keeps up.
+    def _follow_clusters(self, status: Status, pool: Pool, starts: ClusterStarts) -> list[str]:
+        """Add what the clusters show of a pool. Return the open members whose cluster may miss a late job now."""
+        started, now, poll = self._started[pool.name], status.at, status.fleet.timing.poll
+        flows = {member.name: status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in pool.members}
+        clusters = open_clusters(status.assessment, pool, status.pools.get(pool.name))
+        opened = {member.name: member.cluster for member in pool.members if member.cluster in clusters}
+        started.queue.update(flows, opened, now, poll)
+        for member in pool.members:
+            if shown := starts.get(member.cluster):
+                started.add_shown(member.name, _own_rows(status, pool, member, shown), now + REPORTED_WITHIN * poll)
+        objective = objective_seconds(status.fleet, pool)
+        return [
+            name
+            for name, cluster in opened.items()
+            if starts.get(cluster, {}) is None or started.queue.hidden_for(name, now) > objective
+        ]
 
-        If no source shows the queue of a full member, they may have waited for as long as it has been full.
-        """
-        before = self._flows.get(member.name, UNKNOWN_FLOW)
-        if before.demand is not None and before.demand.full and not shows_queue(before):
-            return status.at - self._full_since.setdefault(member.name, status.at)
-        self._full_since.pop(member.name, None)
-        return before.oldest if before.service in BEHIND else None
+    def _queue_times(
+        self, status: Status, pool: Pool, record: PoolJobs, reported: Mapping[str, _Reported], seconds: int
+    ) -> Sample:
+        """Return a sample with only the figures of the objective."""
+        now, objective, overdue = status.at, objective_seconds(status.fleet, pool), self._overdue[pool.name]
+        waits = {name: own.waits for name, own in reported.items()}
+        estimates = self._started[pool.name].take_estimates(now, self._counts_from)
+        late = sum(sum(own) - _on_time(own, objective) for own in waits.values())
+        late += sum(job.wait > objective for job in estimates)
+        # A job that waits for its own pod has been counted as started.
+        held = sum(status.assessment.flows.get(member.name, UNKNOWN_FLOW).held for member in pool.members)
+        overdue.update([job.since for job in record.older_than(objective, now)[held:]], late, now)
+        for job in estimates:
+            # A runner is newer than its job after a re-run, or if the controller was down. The queue shows that.
+            in_queue = overdue.take_wait(job.started_at) if job.wait <= objective else None
+            waits[job.member] = add_waits(waits.get(job.member, ()), waited(in_queue or job.wait))
+        abandoned = overdue.take_abandoned(now, queue_known=record.queue_known)
+        overturned = sum(
+            self._late_pods.step(status, member, _on_time(waits[member.name], objective), objective, seconds)
+            for member in pool.members
+        )
+        total = reduce(add_waits, waits.values(), _histogram(abandoned))
+        return Sample(
+            seconds=seconds,
+            waits=total,
+            on_time=_on_time(total, objective) - overturned,
+            estimated=len(estimates) + len(abandoned),
+            waiting=_histogram(overdue.waits(now)),
+            overturned=overturned,
+        )
 
 
 _NONE = JobCounts()
@@ -161,102 +213,35 @@ def _since(before: Tally, tally: Tally) -> JobCounts:
     return _NONE if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
 
-def _estimated(
-    status: Status, member: Member, before: Flow, flow: Flow, counted: JobCounts | None, wait: float | None
-) -> tuple[int, ...]:
-    """Return the queue times of the jobs that have started since ``before``, taking the oldest to start first."""
-    behind = wait is not None
-    if counted is not None:
-        if counted.waits and not behind:
-            return counted.waits
-        started = counted.started
-    elif before.started_at is None or flow.started_at == before.started_at:
-        started = 0
-    else:
-        started = max(1, (before.waiting or 0) - (flow.waiting or 0) if behind else 0)
-    if not started:
-        return ()
-    starts = status.assessment.starts.get(member.name)
-    seconds = max(wait or 0.0, starts.quickest if starts else 0.0)
-    return tuple(started * jobs for jobs in waited(seconds))
+def _own_rows(status: Status, pool: Pool, member: Member, shown: StartedRows) -> list[JobRow]:
+    """Return a member's starts among those of its cluster, without the daemon's own test jobs."""
+    installed_as = status.assessment.flows.get(member.name, UNKNOWN_FLOW).installed_as
+    if installed_as is None or installed_as not in shown:
+        return []
+    scale_sets = status.snapshot.clusters[member.cluster].scale_sets or ()
+    warm = next((found.min_runners for found in scale_sets if (found.namespace, found.name) == installed_as), None)
+    canary = pool.canary_workflow and (pool.canary_workflow.repository.casefold(), pool.canary_workflow.file)
+    rows = (row for row in shown[installed_as] if (row.repository.casefold(), row.workflow) != canary)
+    return [replace(row, min_runners=warm) for row in rows]
 
 
-def _sample(
-    status: Status,
-    pool: Pool,
-    record: PoolJobs,
-    runners: Mapping[str, Runners],
-    seconds: int,
-    jobs: Collection[_Jobs],
-    lost: LossCounts,
-    whole_queues: Collection[str],
-) -> Sample:
-    waits: tuple[int, ...] = ()
-    for own in jobs:
-        waits = add_waits(waits, own.waits)
-    ended = [own.ended for own in jobs if own.ended is not None]
-    state, clusters = status.pools.get(pool.name), status.fleet.clusters
-    usage = [
-        Usage(clusters[member.cluster].region, (found.up + found.held) * seconds, found.idle * seconds)
+def _usage(status: Status, pool: Pool, runners: Mapping[str, Runners], seconds: int) -> tuple[Usage, ...]:
+    return add_usage(
+        Usage(status.fleet.clusters[member.cluster].region, (found.up + found.held) * seconds, found.idle * seconds)
         for member in pool.members
         if (found := runners.get(member.name)) is not None and found.up + found.held
-    ]
-    objective, sampled = objective_seconds(status.fleet, pool), not all(own.estimated for own in jobs)
-    held = any(found.held for member in pool.members if (found := runners.get(member.name)))
-    overturned = sum(own.overturned for own in jobs)
-    return Sample(
-        seconds=seconds,
-        waits=waits,
-        on_time=_on_time(waits, objective) - overturned,
-        estimated=sum(sum(own.waits) for own in jobs if own.estimated) if waits else 0,
-        queued=record.queued,
-        oldest=round(record.oldest(status.at) or 0.0),
-        running=record.running,
-        limit=record.limit,
-        usage=add_usage(usage),
-        succeeded=sum(own.succeeded for own in ended) if ended else None,
-        failed=sum(own.failed for own in ended) if ended else None,
-        overflow_seconds=seconds if state is not None and state.overflow else 0,
-        waiting=_overdue(status, pool, record, objective, sampled=sampled),
-        unseen=seconds if held or (sampled and pool.connection not in whole_queues) else 0,
-        lost=lost,
-        overturned=overturned,
     )
+
+
+def _histogram(waits: Iterable[float]) -> tuple[int, ...]:
+    return reduce(add_waits, map(waited, waits), ())
 
 
 def _on_time(waits: tuple[int, ...], objective: int) -> int:
     return sum(waits[: WAITS.index(objective) + 1]) if waits else 0
 
 
-def _queue_is_whole(seen: GitHubObservation) -> bool:
-    """Return whether GitHub's queue was read completely. One pool's long queue can use up the requests for all."""
-    if seen.queue is None:
-        return False
+def _queue_is_partial(seen: GitHubObservation) -> bool:
+    """Return whether GitHub's queue was only read in part. One pool's long queue can use up the requests for all."""
     # Webhooks report every start, also while they don't know all queued jobs yet.
-    return bool(seen.feed and seen.feed.by_scale_set) or not any(queue.partial for queue in seen.queue.values())
-
-
-def _queues(status: Status, pool: Pool) -> list[QueuedJobs] | None:
-    """Return the jobs that GitHub lists for a pool's scale sets; None if they were not read."""
-    seen = status.snapshot.github.get(pool.connection)
-    if seen is None or seen.queue is None:
-        return None
-    return pool_queues(pool, seen.queue.get)
-
-
-def _overdue(status: Status, pool: Pool, record: PoolJobs, objective: int, *, sampled: bool) -> tuple[int, ...]:
-    """Return the waits so far of the queued jobs that have missed the objective.
-
-    If the started jobs are ``sampled`` from some repositories, no more count than GitHub shows in those.
-    """
-    overdue = record.older_than(objective, status.at)
-    if overdue and sampled:
-        queues = _queues(status, pool) or ()
-        old_enough = sum(queue.between(-math.inf, status.at - objective).count for queue in queues)
-        # GitHub dates a re-run from its newest attempt. But if it lists 30 jobs and only 10 of all are not overdue,
-        # then 20 of the listed ones are.
-        listed = max(old_enough, sum(queue.count for queue in queues) - (len(record.waiting) - len(overdue)))
-        ended = sum(job.found is not None and job.found.status == "completed" for job in overdue)
-        count = min(listed + ended, len(overdue))
-        overdue = [overdue[number * len(overdue) // count] for number in range(count)]
-    return reduce(add_waits, (waited(status.at - job.since) for job in overdue), ())
+    return not (seen.feed and seen.feed.by_scale_set) and any(queue.partial for queue in (seen.queue or {}).values())

@@ -89,7 +89,9 @@ class ObjectiveDoc(Struct, frozen=True):
     """A pool's objective: ``percent`` of its jobs start ``within`` so many seconds.
 
     ``achieved`` is the percentage of the ``jobs`` with a known queue time that did; it and ``met`` are null without
-    jobs. Jobs that are still queued count once they are late. ``jobs`` is a lower bound unless it is ``estimated``.
+    jobs. Late jobs also count if they are still queued, or never started. ``jobs`` is a lower bound unless it is
+    ``estimated``. ``coverage`` is the percentage of the time in which the jobs of all repositories were seen; without a
+    daemon, that of the runs and repositories that were read. Below 98, ``met`` is null instead of true.
     """
 
     within: float
@@ -98,6 +100,7 @@ class ObjectiveDoc(Struct, frozen=True):
     achieved: float | None
     met: bool | None
     estimated: bool = False
+    coverage: float = 100.0
 
 
 class PoolRowDoc(Struct, frozen=True):

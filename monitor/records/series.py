@@ -65,7 +65,9 @@ async def series(
         points=[_point(at, rows[at]) for at in sorted(rows)],
         marks=sorted((mark for mark in marks.values() if mark.at >= since), key=lambda mark: mark.at),
         incidents=[incident_doc(one) for one in incidents_since(records.incidents, since, pool.name)],
-        objective=objective_doc(fleet, pool, total.jobs, total.on_time, estimated=total.approximate),
+        objective=objective_doc(
+            fleet, pool, total.jobs, total.on_time, estimated=total.approximate, coverage=total.coverage
+        ),
         estimated=total.approximate,
     )
 

@@ -12,19 +12,20 @@ P95 = 0.95
 def with_sample(trend: Trend, at: int, sample: Sample) -> Trend:
     """Return a trend with a sample that began ``at``; samples come in the order of their times."""
     hour_at, day = at - at % HOUR, at - at % DAY
-    has_news = sample.waits or sample.waiting or sample.overturned or sample.approximate
+    daily = {start: value for start, value in trend.daily.items() if day - start < OBJECTIVE_DAYS * DAY}
+    counts = Sample(sample.seconds, sample.waits, sample.on_time, partial=sample.partial, absent=sample.absent)
+    daily[day] = daily.get(day, NO_SAMPLE) + counts
+    has_news = sample.waits or sample.waiting or sample.approximate
     if not (has_news or (trend.hour.waiting and sample.seconds)):
-        return trend
+        return Trend(trend.hour_at, trend.hour, trend.hourly, daily, trend.estimated_at)
     times = Sample(seconds=sample.seconds, waits=sample.waits, oldest=sample.oldest, waiting=sample.waiting)
     hour = (trend.hour if trend.hour_at == hour_at else NO_SAMPLE) + times
-    jobs, on_time = trend.daily.get(day, (0, 0))
     return Trend(
         hour_at,
         hour,
         {start: value for start, value in trend.hourly.items() if hour_at - start < SPARKLINE * HOUR}
         | ({} if (p95 := hour.started_within(P95)) is None else {hour_at: p95}),
-        {start: value for start, value in trend.daily.items() if day - start < OBJECTIVE_DAYS * DAY}
-        | {day: (jobs + sample.started, on_time + sample.on_time)},
+        daily,
         at if sample.approximate else trend.estimated_at,
     )
 
@@ -45,8 +46,16 @@ def objective_since(now: float) -> int:
     return int(now) - int(now) % DAY - (OBJECTIVE_DAYS - 1) * DAY
 
 
-def achieved(trend: Trend, now: float) -> tuple[int, int]:
-    """Return the jobs in the period of the objective, and those of them that started in time."""
+def achieved(trend: Trend, now: float) -> Sample:
+    """Return the jobs in the period of the objective, and how much of it was covered."""
     since = objective_since(now)
     days = [counts for start, counts in trend.daily.items() if start >= since]
-    return sum(jobs for jobs, _ in days) + sum(trend.hour.waiting), sum(on_time for _, on_time in days)
+    # Each cycle does this for each pool, and adding whole samples takes several times as long.
+    return Sample(
+        seconds=sum(day.seconds for day in days),
+        waits=(sum(day.started for day in days),),
+        on_time=sum(day.on_time for day in days),
+        waiting=trend.hour.waiting,
+        partial=sum(day.partial for day in days),
+        absent=sum(day.absent for day in days),
+    )

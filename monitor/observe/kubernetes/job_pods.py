@@ -84,26 +84,25 @@ class JobPodReader:
     """Lists the pending job pods in every poll, and examines them in every second one.
 
     Attributes:
-        stuck: namespace and name of the runners whose job's pod was pending for longer than usual at the last poll.
+        pending: by namespace and name of its runner, the age in seconds of each pending job pod at the last poll.
     """
 
     def __init__(self, namespaces: Sequence[str], timing: Timing) -> None:
         self._namespaces = namespaces
         self._every = (EVERY - timing.poll) / 2
         self._examined: dict[Key, _Examined] = {}
-        self.stuck: list[Key] = []
+        self.pending: dict[Key, float] = {}
 
     async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], now: float) -> Recount:
         """Count a runner as pending while its job's pod is; ``now`` is by the cluster's clock. Never raises."""
-        self.stuck = []
+        self.pending = {}
         if not any(one.running for one in sets):
             return Recount(sets)
         listed = await reader.part(_pending(JOB_POD_LABEL), self._namespaces)
         pods: dict[Key, dict[str, Runner]] = defaultdict(dict)
         for found in listed.items or ():
             pods[owner_key(found.namespace, found.runner)][found.runner] = found.pod
-            if now - found.pod.created_at >= SHORT:
-                self.stuck.append((found.namespace, found.runner))
+            self.pending[found.namespace, found.runner] = now - found.pod.created_at
         late = {key for key, own in pods.items() if any(now - pod.created_at >= SHORT for pod in own.values())}
         affected = {key: one for one in sets if (key := (one.namespace, one.name)) in late}
         self._examined = {key: self._examined.get(key, _NOT_EXAMINED) for key in affected}

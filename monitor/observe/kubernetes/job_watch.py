@@ -4,11 +4,11 @@ The roles of older releases may list them but not watch them. They are then poll
 """
 
 from collections import defaultdict, deque
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from monitor.model.fleet import Timing
 from monitor.model.github import Run
-from monitor.model.job_log import EndedJob, GapReason, LogGap
+from monitor.model.job_log import EndedJob, GapReason, JobRow, LogGap, StartedRows
 from monitor.model.losses import RunSize
 from monitor.model.ports import Clock
 from monitor.model.runs import RunsAtWork
@@ -19,7 +19,7 @@ from monitor.observe.kubernetes.list_reader import Query
 from monitor.observe.kubernetes.run_sizes import RunSizes
 from monitor.observe.kubernetes.runner_census import SECONDS_PER_POLLED_RUNNER, RunnerTracker
 from monitor.observe.kubernetes.runner_lives import RunnerLives
-from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE, Key
+from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE, SHORT, Key
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.kubernetes.watch import MOST_NAMESPACES, Watch
 
@@ -41,7 +41,7 @@ class _Runners:
     """The EphemeralRunners of one namespace; implements ``watch.Receiver``.
 
     Attributes:
-        started: the runners that were seen to get a job.
+        started: the runners that were seen to get a job, for the search for runs; ``starts`` for the objective.
         missed: the periods between two lists, or between a broken watch and a list.
     """
 
@@ -65,6 +65,7 @@ class _Runners:
         self.watch.deleted_earlier = self.lives.see_earlier_runner
         self.runs = RunSizes()
         self.started = deque[EphemeralRunner](maxlen=_MOST_STARTED)
+        self.starts = deque[tuple[EphemeralRunner, float, float | None]](maxlen=_MOST_STARTED)
         self.missed = deque[tuple[float, float, GapReason]](maxlen=_MOST_GAPS)
         self._listed = False
 
@@ -82,6 +83,10 @@ class _Runners:
     def current(self) -> bool:
         """Whether the runners are known as of the last poll or later."""
         return self._listed and (self.watch.live or self._clock.now() - self.watch.known_until < 2 * self._poll)
+
+    @property
+    def unreadable(self) -> bool:
+        return not self.watch.live and self._clock.now() - self.watch.known_until > self.overdue_after
 
     def poll(self) -> None:
         if self.watch.failure is None and self.may_watch:
@@ -113,6 +118,8 @@ class _Runners:
         new_job = self.lives.see_runner(runner, deleted=deleted, at=at)
         if new_job:
             self.started.append(runner)
+            if (started_at := runner.started_at or at) is not None:
+                self.starts.append((runner, started_at, self.lives.container_at((runner.namespace, runner.name))))
         if new_job or deleted or runner.done:
             self.runs.see(runner, self._clock.now())
 
@@ -152,13 +159,14 @@ class JobWatch:
         """Return where the pods of a configured namespace are reported."""
         return self._namespaces[namespace].lives
 
-    def poll(self, stuck_job_pods: Iterable[Key]) -> None:
-        """Keep the watches running; ``stuck_job_pods`` are the runners whose job's pod does not start."""
+    def poll(self, pending_job_pods: Mapping[Key, float]) -> None:
+        """Keep the watches running; ``pending_job_pods`` has, by runner, the age of its job's pending pod."""
         # A job that has failed for lack of its pod takes some seconds more to clean up.
         until = self._clock.now() - self._skew() + 2 * self._poll
-        for key in stuck_job_pods:
+        for key, age in pending_job_pods.items():
             if (runners := self._namespaces.get(key[0]) or self._namespaces.get("")) is not None:
-                runners.lives.see_pending_job_pod(key, until)
+                # On average, a pod starts half a poll after it was last seen pending.
+                runners.lives.see_pending_job_pod(key, age + self._poll / 2, until if age >= SHORT else 0.0)
         for runners in self._namespaces.values():
             runners.poll()
             runners.runs.forget_old(self._clock.now())
@@ -174,12 +182,36 @@ class JobWatch:
         ended, self._ended = self._ended, []
         return ended
 
+    def take_starts(self) -> StartedRows | None:
+        """Return the jobs that have got a runner since the last call; None while no runners can be read."""
+        if all(runners.unreadable for runners in self._namespaces.values()):
+            return None
+        rows, skew = defaultdict[Key, list[JobRow]](list), self._skew()
+        for runners in self._namespaces.values():
+            for runner, started_at, known_then in runners.starts:
+                # The pods have their own watch, which may have been behind.
+                container_at = known_then or runners.lives.container_at((runner.namespace, runner.name))
+                row = JobRow(
+                    at=int(started_at + skew),
+                    pool="",
+                    cluster=self._cluster,
+                    runner=runner.name,
+                    repository=runner.run[0] if runner.run else "",
+                    workflow=runner.workflow,
+                    runner_at=int(runner.created_at + skew),
+                    container_at=None if container_at is None else int(container_at + skew),
+                    started_at=int(started_at + skew),
+                )
+                rows[runner.namespace, runner.scale_set].append(row)
+            runners.starts.clear()
+        return rows
+
     def take_gaps(self) -> list[LogGap]:
         """Return the periods in which jobs were missed since the last call, including one that has not ended."""
         now, gaps = self._clock.now(), [self._dropped] if self._dropped else []
         self._dropped = None
         for runners in self._namespaces.values():
-            if not runners.watch.live and now - runners.watch.known_until > runners.overdue_after:
+            if runners.unreadable:
                 runners.missed.append((runners.watch.known_until, now, GapReason.UNREADABLE))
             for since, until, why in runners.missed:
                 # A runner exits some seconds after its job, so an outage also hides the jobs that have just ended.

@@ -130,9 +130,10 @@ function timeCell(row) {
 }
 
 /** Return the share of jobs that met the objective. */
-export function achieved({ achieved: value, met, estimated }) {
+export function achieved({ achieved: value, met, estimated, coverage }) {
   if (value === null) return missing("No jobs");
   const shown = estimated ? h("span", { title: "Estimated" }, `~${percent(value)}`) : percent(value);
+  if (met === null) return h("span", { title: `All jobs were visible for only ${percent(coverage)} of the time` }, shown, " ", h("small", { class: "quiet" }, `${Math.floor(coverage)}% seen`));
   return met ? shown : h("span", { class: "state tone-warn", title: "Objective missed" }, shown, sign("warn"), h("span", { class: "hidden" }, "objective missed"));
 }
 

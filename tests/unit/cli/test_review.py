@@ -51,6 +51,7 @@ def test_report_since_reviews_only_that_period(here):
         "achieved": 100,
         "met": True,
         "estimated": False,
+        "coverage": 100,
     }
     assert review["regions"] == [{"region": "eu", "runner_hours": 4, "idle_hours": 0, "cost": 2, "idle_cost": 0}]
     assert "1 of 1 pool with jobs met the objective." in here("report", "--since", "7d").out

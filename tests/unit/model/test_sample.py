@@ -21,6 +21,8 @@ FULL = Sample(
     unseen=5,
     lost=(0, 2),
     overturned=1,
+    partial=30,
+    absent=5,
 )
 
 
