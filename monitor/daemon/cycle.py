@@ -24,7 +24,7 @@ from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import FurtherLabels
 from monitor.model.losses import LostJobs
-from monitor.model.ports import Clock, Lease, Store
+from monitor.model.ports import Clock, ClusterJobs, Lease, Store
 from monitor.model.rescue import owed_runs
 from monitor.model.runner_versions import RunnerVersions
 from monitor.model.status import Status, SwitchTotals
@@ -178,7 +178,7 @@ class Cycle:
         """Return whether the last cycle advanced a switch or a request, so that the next cycle is due at once."""
         return self._moved
 
-    async def run(self) -> Status:
+    async def run(self, jobs: Mapping[str, ClusterJobs]) -> Status:
         """Run one cycle. It raises no errors for failures of clusters, GitHub or the store."""
         now = self._clock.now()
         self._moved = False
@@ -205,7 +205,7 @@ class Cycle:
         reporting_since = self._clock.now()
         status = await self._status(snapshot, assessment, decisions)
         await self._note_changes(status)
-        status = replace(status, records=await self._keeper.update(status))
+        status = replace(status, records=await self._keeper.update(status, jobs))
         await self._report(status)
         await self._reconciler.store_losses()
         if self._leads and self.resumed:

@@ -248,7 +248,7 @@ class Daemon:
         self._cycle_started_at = self._clock.now()
         try:
             with scope("cycle", "cycle", f"{self._run}.{next(self._cycles)}"):
-                return await self._cycle.run()
+                return await self._cycle.run(self._components.probes.jobs.clusters)
         finally:
             self._cycle_started_at = None
 

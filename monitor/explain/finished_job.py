@@ -33,9 +33,11 @@ _FIRST: Final[dict[str, str]] = {
 _WAITED_FOR: Final = {
     "limit": "at maxRunners",
     "arc": "for ARC to create a runner",
+    "admission": "for the runner's pod to be admitted",
     "node": "for a node",
     "start": "for the image and the container's start",
     "connect": "for the runner to take it",
+    "job_pod": "for the job's own pod",
     "unknown": "for an unknown reason",
 }
 
@@ -103,10 +105,10 @@ def _with_wait(place: JobPlace, row: JobRow, job: Job) -> JobPlace:
     timed = row
     if row.wait is None and job.started_at is not None:
         timed = structs.replace(row, queued_at=int(job.created_at), started_at=int(job.started_at))
-    if (parts := timed.wait_parts) is None or not timed.wait:
+    if (parts := timed.wait_parts) is None or timed.wait is None or not any(parts):
         return place
     ordered = sorted(((seconds, part) for part, seconds in parts._asdict().items() if seconds), reverse=True)
     details = [f"{duration(seconds)} {_WAITED_FOR[part]}" for seconds, part in ordered]
     longest = _WAITED_FOR[ordered[0][1]]
-    waited = f"queued for {duration(timed.wait)}: {listed(details) if len(details) > 1 else f'all of it {longest}'}"
+    waited = f"queued for {duration(sum(parts))}: {listed(details) if len(details) > 1 else f'all of it {longest}'}"
     return replace(place, facts=(*place.facts, waited), waited=waited, waited_for=longest)

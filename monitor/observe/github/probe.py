@@ -360,7 +360,7 @@ class RestProbe:
             feed=self._feed(),
             runner_version_ends=self._version_ends.ends,
             waits=self._queues.started(),
-            scale_set_waits=self._queues.started_by_scale_set(),
+            job_starts=self._queues.started_by_scale_set(),
             listed_after_start=self._queues.listed_after_start(),
             overtaken=self._queues.overtaken,
             outcomes=self._queues.outcomes,

@@ -304,7 +304,7 @@ class QueueReader:
         self._cost = 0
         self._asked: set[frozenset[str]] = set()
         self._started: dict[str, JobCounts] = {}
-        self._by_scale_set: dict[str, JobCounts] = {}
+        self._by_scale_set: dict[str, dict[str, tuple[float, float]]] = {}
         self._listed_after_start: dict[str, float] = {}
 
     def used(self, routing: JobRouting) -> frozenset[str]:
@@ -317,10 +317,10 @@ class QueueReader:
         found, self._started = self._started, {}
         return {group: jobs.waits for group, jobs in found.items()}
 
-    def started_by_scale_set(self) -> dict[str, tuple[int, ...]]:
-        """Return the same as ``started`` by ``scale_set_key``, without jobs that several scale sets could take."""
+    def started_by_scale_set(self) -> dict[str, dict[str, tuple[float, float]]]:
+        """Return the same jobs as ``GitHubObservation.job_starts``."""
         found, self._by_scale_set = self._by_scale_set, {}
-        return {key: jobs.waits for key, jobs in found.items()}
+        return found
 
     def listed_after_start(self) -> dict[str, float]:
         """Return by ``scale_set_key`` how long those jobs were still read as queued, because GitHub's lists lag."""
@@ -524,7 +524,7 @@ class QueueReader:
             group, counted = job.runner_group_name, JobCounts(waits=waited(started - since))
             self._started[group] = self._started.get(group, JobCounts()) + counted
             if key := self._routing.ran_on(job.labels, group):
-                self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + counted
+                self._by_scale_set.setdefault(key, {})[job.runner_name or str(job.id)] = since, started
                 if job.id in last.since and last.at > started:
                     self._listed_after_start[key] = self._listed_after_start.get(key, 0.0) + last.at - started
         return True

@@ -348,7 +348,7 @@ class KubernetesProbe:
                 sets, gaps = replace(sets, items=found.sets), (*gaps, *found.gaps)
                 troubles = (*(troubles or ()), *found.troubles) if found.troubles else troubles
         if self.jobs is not None and sets.items is not None:
-            self.jobs.poll(self._job_pods.stuck)
+            self.jobs.poll(self._job_pods.pending)
         return sets, troubles, gaps
 
     async def _running_jobs(

@@ -40,7 +40,7 @@ class _Life:
         container_at: when its container started. The status of a killed container may no longer have that.
         stopped: the first state of its pod in which the runner no longer ran.
         vanished_at: when its pod, or else its EphemeralRunner, was seen to go; None if that was noticed late.
-        job_pod_pending_until: until when the pod of its job may have been pending.
+        job_pod_pending_until: until when the pod of its job may have been stuck; ``job_pod_wait`` is for how long.
         awaits_run: is called if it turns out to have had a job when its pod stopped.
         replaced: an earlier pod that may turn out to have had the job.
         logged: whether its end was reported. ARC may keep the objects for long after that.
@@ -57,6 +57,7 @@ class _Life:
     stopped: RunnerPod | None = None
     vanished_at: float | None = None
     job_pod_pending_until: float = 0.0
+    job_pod_wait: float = 0.0
     awaits_run: Callable[[Run], None] | None = None
     replaced: _Replaced | None = None
     logged: bool = False
@@ -159,10 +160,14 @@ class RunnerLives:
                 life.pod_gone = True
                 self._note_end(key, life, None)
 
-    def see_pending_job_pod(self, key: Key, until: float) -> None:
-        """Note that the pod of a runner's job is pending; the next look at it is over by ``until``."""
+    def see_pending_job_pod(self, key: Key, seconds: float, until: float) -> None:
+        """Note that the pod of a runner's job is pending for so long. If the job ends by ``until``, it never ran."""
         if (life := self._lives.get(key)) is not None:
-            life.job_pod_pending_until = until
+            life.job_pod_wait, life.job_pod_pending_until = max(life.job_pod_wait, seconds), until
+
+    def container_at(self, key: Key) -> float | None:
+        """Return when a runner's container started; None if that was not seen."""
+        return self._lives[key].container_at if key in self._lives else None
 
     def run_of(self, key: Key) -> Run | None:
         """Return the run of a runner's job; None if none was seen."""
@@ -297,9 +302,11 @@ def _ended_job(life: _Life, key: Key, cluster: str, ended_at: float | None, now:
         run_id=run_id,
         name=runner.job_name if runner else "",
         runner_at=ours(runner.created_at if runner else pod.created_at if pod else None),
+        pod_at=ours(pod.created_at if pod else None),
         node_at=ours(pod.scheduled_at if pod else None),
         container_at=ours(life.container_at),
         started_at=ours(started_at),
+        job_pod_wait=round(life.job_pod_wait),
         ended_at=ours(ended_at),
         cause=_cause(life, ended_at),
         node=pod.node if pod else "",

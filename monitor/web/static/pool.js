@@ -59,7 +59,8 @@ function keyFigures(item, row) {
     ["Running", row.running ?? missing(), row.limit === null ? null : `Limit ${row.limit}`],
     ["Queue time", row.queue_time === null ? missing("No recent jobs") : span(row.queue_time), "95th percentile, latest hour"],
     ["On time, 7 days", achieved(objective), `Objective: ${percent(objective.percent)} within ${span(objective.within)}`],
-    ["Failed", failed ?? missing("Not tracked"), failed === null ? "Not tracked" : `Out of ${count(failed + (succeeded ?? 0), "job")} in the last ${span(window)}`],
+    // Without a live count, the chart below shows the failures or says how to track them.
+    ...(failed === null ? [] : [["Failed", failed, `Out of ${count(failed + (succeeded ?? 0), "job")} in the last ${span(window)}`]]),
   ]);
 }
 
