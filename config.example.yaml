@@ -11,6 +11,7 @@
 # 'arc-monitor config schema' prints a JSON Schema for editors.
 
 # The GitHub organizations that your scale sets are registered with, keyed by a name of your choice.
+# Required for configured pools, and to use a token.
 github:
   acme:
     # The URL of an organization, enterprise or repository. Examples: https://github.com/acme,
@@ -104,6 +105,15 @@ pools:
     # Like canary_repositories, but for enterprise runner groups, which grant access to
     # organizations.
     #canary_organizations: [acme-canary]
+
+# Scale sets in the clusters that no pool lists. The daemon never writes to GitHub for them.
+discovery:
+  # Monitor them as pools in observe mode, up to 500 pools. Otherwise they are listed as not
+  # monitored. Default: true if the file has no pools.
+  #enabled: true
+  # Scale sets to ignore, as NAME or NAME@CLUSTER; * is a wildcard. Configured pools aren't
+  # affected.
+  #exclude: ['test-*', '*@staging']
 
 # Default policy for all pools.
 defaults:

@@ -41,6 +41,7 @@ def _run(name: str, arguments: argparse.Namespace) -> None:
                 cycle=arguments.cycle,
                 baseline=arguments.baseline,
                 jobs=arguments.jobs,
+                discovery=arguments.discovery,
             )
         )
     else:
@@ -55,6 +56,7 @@ def main() -> None:
     parser.add_argument("--cycle", type=float, default=0.0, metavar="SECONDS", help="timing.cycle in large_fleet")
     parser.add_argument("--baseline", type=Path, metavar="DIR", help="a checkout that large_fleet runs for comparison")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="N times the usual jobs in large_fleet")
+    parser.add_argument("--discovery", action="store_true", help="also run large_fleet with discovered pools")
     outages.add_options(parser)
     arguments = parser.parse_args()
     names: list[str] = arguments.name

@@ -76,7 +76,13 @@ def together(phases: Sequence[Phase]) -> Phase:
 
 
 async def run(
-    *, quick: bool = False, size: int = 0, cycle: float = 0.0, baseline: Path | None = None, jobs: int = 1
+    *,
+    quick: bool = False,
+    size: int = 0,
+    cycle: float = 0.0,
+    baseline: Path | None = None,
+    jobs: int = 1,
+    discovery: bool = False,
 ) -> None:
     """Serve the fleet, watch it, and print a table.
 
@@ -86,20 +92,26 @@ async def run(
         cycle: ``timing.cycle`` in seconds; 0 for the default.
         baseline: checkout of another version, whose daemon is measured next.
         jobs: multiplies the usual number of jobs.
+        discovery: also measure a daemon whose file lists no pools.
     """
     allow_many()
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
-    checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
+    timing: dict[str, object] = {"timing": {"cycle": f"{cycle:g}s"}} if cycle else {}
+    daemons = {"": (_CHECKOUT, timing)}
+    if baseline:
+        daemons["baseline: "] = baseline, timing
+    if discovery:
+        daemons["discovery: "] = _CHECKOUT, timing | {"pools": {}}
     # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs.
-    results = [await _measure(checkout, clusters, jobs, cycle, warm_up, measured) for checkout in checkouts.values()]
+    results = [await _measure(*daemon, clusters, jobs, warm_up, measured) for daemon in daemons.values()]
     show(
         f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
         f"a poll every {POLL:.0f} s over HTTPS",
         ("", "of a core", "RSS MiB", "poll ms, p50 / p99", "late s", "skipped", "failed", "cores taken by others"),
         [
             together(phases).row(prefix + (f"{share:.0%} hang" if share else "all respond"))
-            for prefix, by_share in zip(checkouts, results, strict=True)
+            for prefix, by_share in zip(daemons, results, strict=True)
             for share, phases in by_share.items()
         ],
         (
@@ -113,19 +125,20 @@ async def run(
 
 
 async def _measure(
-    checkout: Path, clusters: int, jobs: int, cycle: float, warm_up: float, measured: float
+    checkout: Path, sections: dict[str, object], clusters: int, jobs: int, warm_up: float, measured: float
 ) -> dict[float, list[Phase]]:
     """Run the daemon of a checkout over a fleet of its own; return the phases by the share of clusters that hang."""
     phases: dict[float, list[Phase]] = {0.0: [], HANGING: []}
     with tempfile.TemporaryDirectory(prefix="arc-monitor-bench-") as name:
         async with worker("benchmarks.working_fleet", name, str(clusters), str(jobs)) as served:
             page = (await served.answer())["page"]
-            if cycle:
-                config = Path(name) / "config.yaml"
-                config.write_text(json.dumps(json.loads(config.read_text()) | {"timing": {"cycle": f"{cycle:g}s"}}))
+            config = Path(name) / "config.yaml"
+            config.write_text(json.dumps(json.loads(config.read_text()) | sections))
             async with _daemon(checkout, Path(name)) as daemon:
                 await _shown(page, daemon)
                 await asyncio.sleep(warm_up)
+                if (pools := len((await _status(page)).pools)) < clusters * POOLS // 2:
+                    raise RuntimeError(f"the daemon monitors only {pools} pools; use fewer clusters")
                 hangs = 0.0
                 for share in ORDER:
                     if share != hangs:

@@ -23,8 +23,9 @@ VALUES = Path(__file__).with_name("chart.values.yaml")
 README_HEAD = """\
 # arc-monitor
 
-Health monitor and failover daemon for GitHub Actions Runner Controller (ARC) in several clusters.
-See the [deployment guide](../../docs/deploy.md) for the full steps. Once you have an image, Secrets and `values.yaml`:
+Health monitor and failover daemon for GitHub Actions Runner Controller (ARC).
+See the guides for [one cluster](../../docs/one-cluster.md) and for [several](../../docs/deploy.md).
+Once you have an image, Secrets and `values.yaml`:
 
 ```sh
 helm upgrade --install arc-monitor deploy/chart --namespace arc-monitor --create-namespace --values values.yaml
@@ -68,8 +69,8 @@ def values_schema() -> dict[str, Any]:
     # The templates check required keys, after the defaults and the values of all files are merged.
     for name in ("$schema", "required", "description"):
         config.pop(name, None)
-    for name in ("github", "clusters", "pools"):
-        config["properties"][name].pop("minProperties", None)
+    del config["properties"]["clusters"]["minProperties"]
+    del schema["$defs"]["SlackSection"]["required"]
     schema["properties"]["config"] |= config
     return schema
 

@@ -39,6 +39,8 @@ properties:
     type: string
     default: ""
   restartOnConfigChange: {description: "Restart the pods when the configuration changes. If false, the daemon reloads the mounted file instead.", type: boolean, default: true}
+  slackSecret: {description: "Secret whose key 'url' contains a Slack webhook URL. Turns on Slack messages, with a digest at 09:00 UTC unless config.notify.slack.digest is set.", type: string, default: ""}
+  githubSecret: {description: "Secret whose key 'token' contains a GitHub token for the one connection in config.github.", type: string, default: ""}
   existingSecrets:
     description: "Secrets that contain tokens, App keys, webhook secrets or URLs. Each key is mounted at /etc/arc-monitor/secrets/SECRET/KEY and reloaded when it changes."
     type: array
@@ -80,7 +82,7 @@ properties:
     properties:
       create: {description: "Create the Role that the Kubernetes store needs.", type: boolean, default: true}
       operatorRole: {description: "Create a Role for operators who run commands with their own kubeconfig. You must bind it yourself.", type: boolean, default: false}
-      watchThisCluster: {description: "Grant read-only access to ARC in this cluster, for use with 'in_cluster: true'. If this cluster goes down, so does the daemon.", type: boolean, default: false}
+      watchThisCluster: {description: "Grant read-only access to ARC in this cluster. Without config.clusters, all of its scale sets are monitored. If this cluster goes down, so does the daemon.", type: boolean, default: false}
   service:
     type: object
     additionalProperties: false

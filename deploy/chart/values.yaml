@@ -44,6 +44,13 @@ existingConfigMap: ""
 # Restart the pods when the configuration changes. If false, the daemon reloads the mounted file instead.
 restartOnConfigChange: true
 
+# Secret whose key 'url' contains a Slack webhook URL. Turns on Slack messages, with a digest at 09:00 UTC unless
+# config.notify.slack.digest is set.
+slackSecret: ""
+
+# Secret whose key 'token' contains a GitHub token for the one connection in config.github.
+githubSecret: ""
+
 # Secrets that contain tokens, App keys, webhook secrets or URLs. Each key is mounted at
 # /etc/arc-monitor/secrets/SECRET/KEY and reloaded when it changes.
 existingSecrets: []
@@ -81,8 +88,8 @@ rbac:
   create: true
   # Create a Role for operators who run commands with their own kubeconfig. You must bind it yourself.
   operatorRole: false
-  # Grant read-only access to ARC in this cluster, for use with 'in_cluster: true'. If this cluster goes down, so does
-  # the daemon.
+  # Grant read-only access to ARC in this cluster. Without config.clusters, all of its scale sets are monitored. If this
+  # cluster goes down, so does the daemon.
   watchThisCluster: false
 
 service:

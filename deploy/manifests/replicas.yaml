@@ -85,6 +85,8 @@ metadata:
     arc-monitor/access: values
 data:
   config.yaml: |
+    alertmanager:
+      incidents: true
     clusters:
       eu-west:
         kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/eu-west
@@ -92,6 +94,8 @@ data:
       us-east:
         kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/us-east
         region: us
+    discovery:
+      enabled: true
     github:
       acme:
         app:
@@ -228,7 +232,7 @@ spec:
         app.kubernetes.io/instance: arc-monitor
         app.kubernetes.io/name: arc-monitor
       annotations:
-        checksum/config: f7e26d0c12980b7c72c9af13a5aad0ac1b6f5148c2eb8428c2a3144b1744ed87
+        checksum/config: 76be9cb18d5882f7adaff083fdbd1050ea6323134ea6fc9edbc2518dbfd8e4e1
         kubectl.kubernetes.io/default-container: arc-monitor
     spec:
       serviceAccountName: arc-monitor

@@ -34,6 +34,8 @@ metadata:
     arc-monitor/access: local
 data:
   config.yaml: |
+    alertmanager:
+      incidents: true
     clusters:
       eu-west:
         kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/eu-west
@@ -41,6 +43,8 @@ data:
       us-east:
         kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/us-east
         region: us
+    discovery:
+      enabled: true
     github:
       acme:
         app:
@@ -117,7 +121,7 @@ spec:
         app.kubernetes.io/instance: arc-monitor
         app.kubernetes.io/name: arc-monitor
       annotations:
-        checksum/config: 851cf0129be06637ca880c218a39d196d3def03f50a2577a555efdb0943925cf
+        checksum/config: 748d29705bfaff8fe30fd8a5913bcfc95f1bad785112699c2610448ec14632cc
         kubectl.kubernetes.io/default-container: arc-monitor
     spec:
       serviceAccountName: arc-monitor

@@ -35,7 +35,7 @@ def init(
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
     github: Annotated[
-        str, typer.Option("--github", metavar="URL", help="Only include scale sets registered at this GitHub URL.")
+        str, typer.Option("--github", metavar="URL", help="Only list the scale sets registered at this GitHub URL.")
     ] = "",
     token_file: GitHubTokenOption = None,
     file: Annotated[Path, typer.Option("--file", "-f", help="Output file, or - for standard output.")] = Path(
@@ -130,7 +130,8 @@ def validate(
         print(f"{path}: advice: {advice}")
     for group in groups(settings.fleet):
         print(f"{path}: {group}")
-    print(f"{path}: valid: {_sizes(settings)}")
+    discovers = "" if settings.fleet.pools else "; pools are discovered while it runs"
+    print(f"{path}: valid: {_sizes(settings)}{discovers}")
 
 
 def _sizes(settings: "Settings") -> str:

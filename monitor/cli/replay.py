@@ -13,11 +13,11 @@ from monitor.cli.options import (
     Output,
     OutputOption,
     UsageError,
-    load_settings,
     past,
     print_data,
     print_table,
 )
+from monitor.cli.status_source import monitored_settings
 from monitor.model.errors import Permanent, Refused
 from monitor.model.text import duration
 
@@ -135,8 +135,8 @@ def replay(
     from monitor.replay import changes, replay_changing_frames
     from monitor.terminal.replay import replay_data, replay_table
 
-    settings = load_settings(config)
-    fleet = load_settings(policy).fleet if policy else settings.fleet
+    settings = monitored_settings(config)
+    fleet = monitored_settings(policy).fleet if policy else settings.fleet
     path = str(recording) if recording else settings.recording.path
     if not path:
         raise Permanent(f"recording is turned off in {settings.source}; pass --recording FILE")

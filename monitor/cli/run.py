@@ -2,25 +2,107 @@
 
 import os
 import sys
-from typing import Annotated
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix, warn_ignored
+from monitor.cli.options import (
+    AllContextsOption,
+    ConfigOption,
+    ContextsOption,
+    Exit,
+    KubeconfigOption,
+    UsageError,
+    load_settings,
+    need_unix,
+    refuse_options,
+    warn_ignored,
+)
+from monitor.model.errors import Permanent
+from monitor.model.text import count, plain
+from monitor.system.paths import find_config, generated_config
+
+if TYPE_CHECKING:
+    from monitor.onboard.discovery import Wanted
 
 
-def run(config: ConfigOption = None) -> None:
+def run(
+    config: ConfigOption = None,
+    contexts: ContextsOption = None,
+    every: AllContextsOption = False,
+    kubeconfig: KubeconfigOption = None,
+    token_file: Annotated[
+        Path | None,
+        typer.Option("--token-file", readable=False, help="File containing a read-only GitHub token. Default: none."),
+    ] = None,
+    github: Annotated[
+        str,
+        typer.Option(
+            "--github", metavar="URL", help="Organization that the token is for. Default: the only one, on github.com."
+        ),
+    ] = "",
+    port: Annotated[
+        int | None,
+        typer.Option("--port", metavar="PORT", min=0, max=65535, help="Port for the status page; 0 picks a free port."),
+    ] = None,
+) -> None:
     """Run the daemon.
+
+    With --context or --all-contexts, it needs no configuration file. It then monitors every scale set in those
+    clusters, and keeps its history in ~/.local/state/arc-monitor.
 
     Send SIGTERM or SIGINT to stop it.
     """
     need_unix("run")
     import asyncio
 
+    from monitor.cli.check import select_targets
     from monitor.daemon.process import serve
 
-    if asyncio.run(serve(load_settings(config))):
+    if contexts or every:
+        refuse_options("the clusters come either from a file or from --context and --all-contexts", config=config)
+        refuse_options("it names the organization for --token-file, which is missing", github=github and not token_file)
+        path = _write_config(select_targets(contexts, kubeconfig, token_file, github, every=every), port)
+        serving = serve(load_settings(path), lambda url: print(f"The status page is at {url}", flush=True))
+    else:
+        why = "without --context or --all-contexts, all settings come from the configuration file"
+        refuse_options(why, kubeconfig=kubeconfig, token_file=token_file, github=github, port=port is not None)
+        serving = serve(load_settings(_find_config(config)))
+    if asyncio.run(serving):
         os.execv(sys.executable, sys.orig_argv)  # noqa: S606 - no shell is wanted
+
+
+def _find_config(config: Path | None) -> Path:
+    try:
+        return find_config(config)
+    except Permanent as error:
+        raise Permanent(f"{error}. To run without a file, use --all-contexts or --context NAME") from None
+
+
+def _write_config(wanted: "Wanted", port: int | None) -> Path:
+    import asyncio
+
+    from monitor.config.settings import github_url
+    from monitor.daemon.components import REAL
+    from monitor.model.settings import LogSettings, WebSettings
+    from monitor.onboard.without_file import write_config
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
+
+    def note(text: str) -> None:
+        print(plain(text), file=sys.stderr)
+
+    if wanted.github:
+        try:
+            github_url(wanted.github)
+        except ValueError as error:
+            raise UsageError(f"--github: {error}") from None
+    configure(LogSettings(level="error"))
+    note(f"Reading {count(len(wanted.contexts), 'cluster')}")
+    path = generated_config()
+    asyncio.run(write_config(path, wanted, WebSettings().port if port is None else port, SystemClock(), REAL, note))
+    return path
 
 
 def demo(

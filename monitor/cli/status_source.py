@@ -13,7 +13,7 @@ from monitor.model.errors import Permanent, Transient, Unauthorised
 from monitor.model.text import plain
 from monitor.status.schema import StatusDocument, decode, written_by
 from monitor.system.files import read_text
-from monitor.system.paths import DEFAULT_FILE, absolute, find_config
+from monitor.system.paths import DEFAULT_FILE, absolute, daemon_config
 from monitor.system.yaml_text import YamlError
 from monitor.system.yaml_text import load as load_yaml
 
@@ -69,7 +69,7 @@ def newest(config: Path | None, remote: Remote) -> StatusDocument:
         import asyncio
 
         return asyncio.run(_over_http(remote))
-    found, place = _published(find_config(config))
+    found, place = _published(daemon_config(config))
     if found is None:
         raise Transient(f"no status in store {place} yet; is the daemon running?")
     return _decoded(found[1], f"the store {place}")
@@ -96,6 +96,27 @@ def open_store(settings: "Settings") -> "Store":
     from monitor.system.clock import SystemClock
 
     return opening.open_store(settings.store, settings.fleet.timing, SystemClock(), must_exist=True)
+
+
+def monitored_settings(config: Path | None) -> "Settings":
+    """Return the daemon's configuration with the pools that it has discovered; without them if it has no store yet."""
+    settings = load_settings(daemon_config(config))
+    if not settings.discovery.enabled or (settings.store.sqlite and not Path(settings.store.sqlite).exists()):
+        return settings
+    import asyncio
+
+    return asyncio.run(_with_discovered(settings))
+
+
+async def _with_discovered(settings: "Settings") -> "Settings":
+    from monitor.discover.pools import with_pools
+    from monitor.store.discovered import read_discovered
+
+    store = open_store(settings)
+    try:
+        return with_pools(settings, await read_discovered(store))
+    finally:
+        await store.close()
 
 
 def age(document: StatusDocument) -> float:
@@ -127,9 +148,9 @@ def _state_file(config: Path) -> str:
     except (OSError, YamlError):
         return ""
     match document:
-        case {"clusters": _, "pools": _, "store": {"sqlite": str(written), **others}} if not others:
+        case {"clusters": _, "store": {"sqlite": str(written), **others}} if not others:
             return absolute(written, config.absolute().parent)
-        case {"clusters": _, "pools": _} if "store" not in document:
+        case {"clusters": _} if "store" not in document:
             return absolute(DEFAULT_FILE, config.absolute().parent)
     return ""
 

@@ -12,6 +12,7 @@ import typer
 from monitor.cli.options import BY_CODE, Exit, Output, UsageError, load_settings, print_data
 from monitor.model.errors import Refused
 from monitor.model.request import Request, RequestState, Verb
+from monitor.system.paths import daemon_config
 
 if TYPE_CHECKING:
     from monitor.model.ports import Store
@@ -104,7 +105,7 @@ def _wait_for(config: Path | None, request: Request, timeout: float) -> Request:
     """Submit the request and wait; after an interrupt, report what happens to the request."""
     import asyncio
 
-    settings = load_settings(config)
+    settings = load_settings(daemon_config(config))
     try:
         return asyncio.run(_submit(settings, request, timeout))
     except KeyboardInterrupt:

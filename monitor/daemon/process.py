@@ -110,9 +110,10 @@ With Python's defaults, a collection after every 700 objects takes a third of th
 """
 
 
-async def serve(settings: Settings) -> bool:
+async def serve(settings: Settings, started: Callable[[str], None] = lambda _: None) -> bool:
     """Run the daemon until SIGTERM or SIGINT. SIGHUP or a changed file reloads the configuration.
 
+    ``started`` is called with the URL of the status page.
     If stopping takes longer than ``STOP_WITHIN`` seconds, the process exits with status 1.
 
     Returns:
@@ -143,6 +144,7 @@ async def serve(settings: Settings) -> bool:
     log.info("monitoring started", clusters=len(settings.clusters), pools=len(settings.fleet.pools),
              config=settings.source, page=site.url)  # fmt: skip
     log_warnings(settings)
+    started(site.url)
     restart = await _wait_for_stop(stop)
     log.info("stopping")
     turns.stop()

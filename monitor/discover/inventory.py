@@ -26,9 +26,6 @@ from monitor.model.settings import Settings
 Inventory = tuple[Installation, ...]
 """The scale sets outside the configured pools. Of two installations of one scale set, the first is the member."""
 
-_UNREAD: Rank = (-inf, -inf)
-"""An installation in an unreadable cluster may still hold its session, so a duplicate doesn't take its place."""
-
 
 def updated(known: Inventory, settings: Settings, clusters: Mapping[str, ClusterObservation], now: float) -> Inventory:
     """Return the inventory after the newest polls. ``settings`` are those of the file."""
@@ -41,11 +38,13 @@ def updated(known: Inventory, settings: Settings, clusters: Mapping[str, Cluster
             rank = session_rank(clusters[name], scale_set)
             installed[new.key] = replace(new, pool=old.pool, pool_label=old.pool_label), rank
     removed: list[Installation] = []
+    members = {scale_set.identity: scale_set for scale_set in reversed(known)}
     for old in (old for key, old in before.items() if key not in installed):
         if old.removed_at is not None:
             removed.append(old)
         elif not lists_all(clusters.get(old.cluster)):
-            installed[old.key] = old, _UNREAD
+            # A member in an unreadable cluster may still hold its session, so no duplicate takes its place.
+            installed[old.key] = old, (-inf, -inf) if members[old.identity] is old else (inf, inf)
         elif old.pool:
             removed.append(replace(old, removed_at=now))
     order = {name: number for number, name in enumerate(settings.clusters)}

@@ -16,7 +16,7 @@ STORE = "arc-monitor.db"
 
 _SLACK = (
     "# To get messages in Slack, save the URL of an incoming webhook in a file, and uncomment this line.",
-    "#notify: {slack: {url_file: slack-url}}",
+    "#notify: {slack: {url_file: slack-url, digest: '09:00 UTC'}}",
 )
 _RERUNS = (
     "# To re-run jobs that lost their runner, uncomment these lines. Only this needs a token with 'Actions: write'.",
@@ -121,7 +121,13 @@ def config_text(
         "pools:",
         *(line for pool in pools for line in _pool(pool, name_connection=len(connections) > 1)),
         "",
+        "# Other scale sets are monitored too, but the daemon acts only for the pools above.",
+        "discovery: {enabled: true}",
+        "",
         f"store: {{sqlite: {STORE}}}",
+        "",
+        "# To push one alert for each incident to Alertmanager, add its urls here.",
+        "alertmanager: {incidents: true}",
         "",
         *_SLACK,
         "",

@@ -15,7 +15,7 @@ _REASONS = {
     Omission.REMOVED_IN_USE: "removed while in use, so jobs may be queued",
 }
 REMEDIES = {
-    Omission.DISCOVERY_OFF: "To monitor every scale set, add this line to the file: `discovery: {enabled: true}`",
+    Omission.DISCOVERY_OFF: "Add `discovery: {enabled: true}` to the configuration to monitor every scale set.",
     Omission.OVER_LIMIT: "List them under `pools`, or leave others out with `discovery: {exclude: [PATTERN]}`",
     Omission.INVALID_URL: "Set githubConfigUrl to the URL of an organization, enterprise or repository.",
     Omission.REMOVED_IN_USE: "If workflows still use a removed scale set in runs-on, install it again.",

@@ -33,6 +33,23 @@ def find_config(path: Path | None) -> Path:
     )
 
 
+def generated_config() -> Path:
+    """Return where ``run --context`` keeps its configuration; the store is beside it."""
+    # Unlike Path.home(), this doesn't raise for a container's user who has no home folder.
+    state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")  # noqa: PTH111
+    return Path(state, "arc-monitor", "config.yaml").absolute()
+
+
+def daemon_config(path: Path | None) -> Path:
+    """Return the configuration of the daemon to read from: as ``find_config``, or else that of ``run --context``."""
+    try:
+        return find_config(path)
+    except Permanent:
+        if os.access(generated_config(), os.R_OK):
+            return generated_config()
+        raise
+
+
 def absolute(written: str, folder: Path) -> str:
     """Return the absolute path for one in a configuration file in ``folder``; ``~`` is a home folder."""
     return os.path.normpath(folder / Path(written).expanduser())

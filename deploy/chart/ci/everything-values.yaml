@@ -86,5 +86,5 @@ config:
     token_file: /etc/arc-monitor/secrets/arc-monitor-web/token
     tls: {cert_file: /etc/arc-monitor/secrets/arc-monitor-tls/tls.crt, key_file: /etc/arc-monitor/secrets/arc-monitor-tls/tls.key}
   webhook: {secret_file: /etc/arc-monitor/secrets/arc-monitor-web/webhook-secret, listen: 0.0.0.0:9631}
-  alertmanager: {urls: ["http://alertmanager.monitoring:9093"], grafana_url: https://grafana.example/}
-  notify: {slack: {url_file: /etc/arc-monitor/secrets/arc-monitor-notify/slack-url}}
+  alertmanager: {urls: ["http://alertmanager.monitoring:9093"], grafana_url: https://grafana.example/, incidents: true}
+  notify: {slack: {url_file: /etc/arc-monitor/secrets/arc-monitor-notify/slack-url, digest: "09:00 UTC"}}

@@ -19,6 +19,8 @@ config:
   clusters:
     eu-west: {region: eu, kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/eu-west}
     us-east: {region: us, kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/us-east}
+  discovery: {enabled: true}
+  alertmanager: {incidents: true}
   pools:
     linux:
       mode: propose

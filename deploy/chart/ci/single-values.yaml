@@ -13,6 +13,8 @@ config:
   clusters:
     eu-west: {region: eu, kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/eu-west}
     us-east: {region: us, kubeconfig: /etc/arc-monitor/kubeconfigs/arc-monitor-kubeconfigs/us-east}
+  discovery: {enabled: true}
+  alertmanager: {incidents: true}
   pools:
     linux:
       mode: observe

@@ -152,7 +152,22 @@ local
 {{- if and .Values.persistence.enabled (not $config.recording) -}}
 {{- $_ := set $config "recording" (dict "path" "/var/lib/arc-monitor/recording.db") -}}
 {{- end -}}
+{{- if and .Values.rbac.watchThisCluster (not $config.clusters) -}}
+{{- $_ := set $config "clusters" (dict "this-cluster" (dict "in_cluster" true)) -}}
+{{- end -}}
+{{- with .Values.slackSecret -}}
+{{- $notify := default dict $config.notify -}}
+{{- $slack := dict "url_file" (printf "/etc/arc-monitor/secrets/%s/url" .) "digest" "09:00 UTC" -}}
+{{- $_ := set $config "notify" (set $notify "slack" (include "arc-monitor.merged" (list $slack $notify.slack) | fromYaml)) -}}
+{{- end -}}
+{{- with $secret := .Values.githubSecret -}}
+{{- range $config.github -}}{{- $_ := set . "token_file" (printf "/etc/arc-monitor/secrets/%s/token" $secret) -}}{{- end -}}
+{{- end -}}
 {{- $alertmanager := default dict $config.alertmanager -}}
+{{- /* Values with pools may be older than this setting, and their alert routes depend on its default. */ -}}
+{{- if not (or $config.pools (hasKey $alertmanager "incidents")) -}}
+{{- $_ := set $config "alertmanager" (set $alertmanager "incidents" true) -}}
+{{- end -}}
 {{- $ingressUrl := include "arc-monitor.ingressUrl" . -}}
 {{- /* With web.actions, page_url also puts links that approve switches into notifications. That is the operator's choice. */ -}}
 {{- if and $ingressUrl (not $alertmanager.page_url) (not (default dict $config.web).actions) -}}
@@ -259,11 +274,23 @@ local
 {{- end -}}
 {{- end -}}
 {{- if not .Values.existingConfigMap -}}
-{{- range $key := list "github" "clusters" "pools" -}}
-{{- if not (get $config $key) -}}
-{{- fail (printf "config.%s is empty. Fill it in (see config.example.yaml), or set existingConfigMap" $key) -}}
+{{- if not (or $config.clusters .Values.rbac.watchThisCluster) -}}
+{{- fail "config.clusters is empty. To monitor this cluster, set rbac.watchThisCluster to true. For other clusters, fill it in (see docs/deploy.md), or set existingConfigMap" -}}
+{{- end -}}
+{{- range $key := list "github" "clusters" -}}
+{{- if and $config.pools (not (get $config $key)) -}}
+{{- fail (printf "config.%s is empty, but config.pools needs it. Fill it in (see config.example.yaml)" $key) -}}
 {{- end -}}
 {{- end -}}
+{{- $slack := (default dict $config.notify).slack -}}
+{{- if and (kindIs "map" $slack) (not .Values.slackSecret) (not (default dict $slack).url_file) -}}
+{{- fail "config.notify.slack has no url_file. Set it, or set slackSecret" -}}
+{{- end -}}
+{{- if and .Values.githubSecret (ne (len (default dict $config.github)) 1) -}}
+{{- fail "githubSecret needs exactly one connection, which says where the token may be sent. For example, set config.github.acme.url to https://github.com/acme" -}}
+{{- end -}}
+{{- else if or .Values.slackSecret .Values.githubSecret -}}
+{{- fail "slackSecret and githubSecret can't be combined with existingConfigMap. List the Secrets in existingSecrets, and name their files in that ConfigMap" -}}
 {{- end -}}
 {{- if and (gt (int .Values.replicas) 1) $store.sqlite -}}
 {{- fail (printf "replicas is %d, but config.store.sqlite supports only one replica. Remove config.store to keep the state in Kubernetes, or set replicas to 1" (int .Values.replicas)) -}}
@@ -332,10 +359,15 @@ securityContext:
 {{- end }}
 {{- end -}}
 
+{{- /* The names of all Secrets with credentials, as a JSON list. */ -}}
+{{- define "arc-monitor.secrets" -}}
+{{- concat (default list .Values.existingSecrets) (list .Values.slackSecret .Values.githubSecret) | compact | uniq | toJson -}}
+{{- end -}}
+
 {{- /* Each Secret gets its own directory, because two Secrets may use the same key. */ -}}
 {{- define "arc-monitor.volumeMounts" -}}
 - {name: config, mountPath: /etc/arc-monitor/config, readOnly: true}
-{{- range $kind, $secrets := dict "secrets" .Values.existingSecrets "kubeconfigs" .Values.kubeconfigSecrets }}
+{{- range $kind, $secrets := dict "secrets" (include "arc-monitor.secrets" . | fromJsonArray) "kubeconfigs" .Values.kubeconfigSecrets }}
 {{- range $at, $secret := $secrets }}
 - {name: {{ $kind }}-{{ $at }}, mountPath: /etc/arc-monitor/{{ $kind }}/{{ $secret }}, readOnly: true}
 {{- end }}
@@ -351,7 +383,7 @@ securityContext:
 - name: config
   configMap:
     name: {{ default (include "arc-monitor.fullname" .) .Values.existingConfigMap }}
-{{- range $kind, $secrets := dict "secrets" .Values.existingSecrets "kubeconfigs" .Values.kubeconfigSecrets }}
+{{- range $kind, $secrets := dict "secrets" (include "arc-monitor.secrets" . | fromJsonArray) "kubeconfigs" .Values.kubeconfigSecrets }}
 {{- range $at, $secret := $secrets }}
 - name: {{ $kind }}-{{ $at }}
   secret: {secretName: {{ $secret }}, defaultMode: 0440}

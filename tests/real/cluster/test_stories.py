@@ -1,6 +1,7 @@
 """Stories on a real node: what Kubernetes does, and what arc-monitor reports from its pod."""
 
 import json
+import shlex
 import subprocess
 import tempfile
 import time
@@ -8,15 +9,22 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
+from support.cli.site import PLAIN
 from support.cluster import standby
-from support.cluster.images import RUNNER
-from support.cluster.installed import ARC, RUNNERS, STALE_SESSION, URL, Installed, cluster
+from support.cluster.images import PRODUCT, RUNNER
+from support.cluster.installed import ARC, HOST, RUNNERS, STALE_SESSION, URL, Installed, cluster
 from support.cluster.planned import reinstall_as_planned
+from support.guides.steps import IN_THE_CLUSTER, select
+from support.guides.terminal import Guide
+from support.helm.build import NEWEST, program
 from support.helm.chart import NAMESPACE, RELEASE
 from support.integration.daemon import findings, summary
 from support.kube.controlplane import until
+from support.paths import ROOT
 
+from monitor.sim.server import held_port
 from monitor.status.schema import MemberDoc, decode
 
 pytestmark = [pytest.mark.real(each) for each in ("node", "scaleset", "helm", "kubectl")]
@@ -249,6 +257,52 @@ def wait_until(
         until(check, what, WAITS)
     except TimeoutError as late:
         raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
+
+
+def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
+    here: Installed, tmp_path: Path
+) -> None:
+    guide, port = Guide(tmp_path, IN_THE_CLUSTER), held_port()
+    # The node has the image already. The test of deploy.md runs the same two commands.
+    assert {guide.take("docker ").text for _ in range(2)} <= {step.text for step in select("docs/deploy.md")}
+    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
+    repository, tag = PRODUCT.split(":")
+    on_this_node = {"image": {"tag": tag}, "hostAliases": [{"ip": here.node.address, "hostnames": [HOST]}]}
+    files = {"node.yaml": json.dumps(on_this_node), "github-token": here.token, "slack-url": "http://127.0.0.1:9630/T0"}
+    for name, text in files.items():
+        (tmp_path / name).write_text(text, "utf-8")
+    guide.program("helm", f'exec "{program(NEWEST)}" "$@"')
+    guide.environ["KUBECONFIG"] = str(here.kubeconfig)
+    guide.names = {
+        "--namespace arc-monitor": "--namespace one-cluster",
+        "registry.example/arc-monitor": f"{repository} --values node.yaml",
+        "https://github.com/acme": URL,
+        "9630": f"{port}:9630",
+    }
+
+    def in_pod(command: str) -> str:
+        return guide.shell(f"kubectl --namespace one-cluster exec deploy/arc-monitor -- arc-monitor {command}", (0, 8))
+
+    def page(path: str) -> str:
+        return httpx.get(f"http://127.0.0.1:{port}{path}", timeout=WAITS, verify=PLAIN, trust_env=False).text
+
+    [notes] = guide.run(until="kubectl").values()
+    assert "http://127.0.0.1:9630/" in notes
+    forward = shlex.split(guide.filled(guide.take("kubectl").text))
+    with subprocess.Popen(forward, env=guide.environ, stdout=subprocess.PIPE) as forwarding:
+        try:
+            assert b"Forwarding" in forwarding.stdout.readline()
+            until(lambda: "linux@this-cluster" in page("/api/v1/status"), "the first pool is monitored", WAITS)
+            here.install("later")
+            until(lambda: "later@this-cluster" in page("/api/v1/status"), "the new pool is monitored", WAITS)
+            here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "later"})
+            until(lambda: '"pool":"later"' in page("/api/v1/jobs"), "its job is in the job log", WAITS)
+        finally:
+            forwarding.terminate()
+    guide.run()
+    assert "acme/web" in in_pod("history --jobs later")
+    until(lambda: decode(in_pod("status -o json").encode()).github, "the token is used", WAITS)
+    guide.shell("helm uninstall arc-monitor --namespace one-cluster")
 
 
 def test_standby_opens_while_the_active_member_is_stalled_and_closes_afterwards(here: Installed) -> None:

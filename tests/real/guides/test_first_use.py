@@ -45,7 +45,7 @@ def is_known(pool):
 def has_pool(address):
     with suppress(httpx.TransportError):
         response = httpx.get(f"http://{address}/api/v1/status", timeout=TIMEOUT, verify=PLAIN, trust_env=False)
-        return response.is_success and all(map(is_known, response.json()["pools"]))
+        return response.is_success and any(map(is_known, response.json()["pools"]))
     return False
 
 
@@ -53,16 +53,22 @@ def has_pool(address):
 def daemon(guide, monkeypatch):
     """Start the guide's ``arc-monitor run`` on a free port, and wait until it monitors the pool."""
     address = f"127.0.0.1:{held_port()}"
-    with (guide.folder / "config.yaml").open("a") as config:
-        config.write(f"web: {{listen: '{address}'}}\n")
+    step = guide.take("arc-monitor run")
+    _, *arguments = shlex.split(guide.filled(step.text), comments=True)
+    if arguments == ["run"]:
+        with (guide.folder / "config.yaml").open("a") as config:
+            config.write(f"web: {{listen: '{address}'}}\n")
+    else:
+        arguments += ["--port", address.partition(":")[2]]
+    monkeypatch.delenv("XDG_STATE_HOME", raising=False)
     monkeypatch.chdir(guide.folder)
     monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
     for name in ("HOME", "KUBECONFIG"):
         monkeypatch.setenv(name, guide.environ[name])
-    _, *arguments = shlex.split(guide.take("arc-monitor run").text, comments=True)
     process = Process(tuple(arguments), guide.folder / "daemon.log")
     try:
         poll(lambda: has_pool(address), process.output)
+        assert step.output.replace("127.0.0.1:9630", address) in process.output()
         yield
     finally:
         assert process.end() == Exit.OK, process.output()
@@ -70,23 +76,21 @@ def daemon(guide, monkeypatch):
 
 def test_readme(guide, fleet, monkeypatch):
     exits = NO_FAILED_CHECK | {"arc-monitor explain": {Exit.UNHEALTHY}}
-    with receiver() as received:
-        guide.names = {JOB: misspelled_job(fleet), "WEBHOOK_URL": f"{received.url}/services/T0"}
-        explained, checked, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
-        assert b"Test message" in received.bodies["slack"]
-        with daemon(guide, monkeypatch):
-            pass
+    guide.names = {JOB: misspelled_job(fleet)}
+    explained, checked, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
+    with daemon(guide, monkeypatch):
+        pass
     assert "linx" in explained
     assert f"{HOME}  ARC " in checked
     assert "acme/web" in usage
-    assert "No advice" in capacity
+    assert "**linux**" in capacity
     assert (guide.folder / "arc-monitor-setup/PLAN.md").is_file()
     assert fleet.proxy.writes == []
 
 
 def test_getting_started(guide, fleet, monkeypatch):
     (guide.folder / "github-token").write_text(fleet.world.github.token)
-    *_, written, _ = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK).values()
+    *_, written = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK).values()
     [init] = select("docs/getting-started.md", starts="arc-monitor config init")
     assert init.output in written
     with daemon(guide, monkeypatch):
@@ -97,14 +101,12 @@ def test_getting_started(guide, fleet, monkeypatch):
 
 def test_one_cluster(guide, fleet, monkeypatch):
     guide.program("gh", "exit 1")
-    with receiver() as received:
-        guide.names = {"YOUR_CONTEXT": HOME, "WEBHOOK_URL": f"{received.url}/services/T0"}
-        printed = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK)
-        assert b"Test message" in received.bodies["slack"]
-        with daemon(guide, monkeypatch):
-            printed |= guide.run(exits={"arc-monitor explain": {Exit.OK, Exit.UNHEALTHY}})
-    [init] = select("docs/one-cluster.md", starts="arc-monitor config init")
-    assert init.output in printed[init.text]
+    guide.names = {"YOUR_CONTEXT": HOME}
+    with daemon(guide, monkeypatch):
+        printed = {"status": guide.shell("arc-monitor status"), **guide.run()}
+        assert "already running" in guide.shell("arc-monitor run --all-contexts --port 0 2>&1", {Exit.ERROR})
+    assert "linux" in printed["status"]
+    assert "linux" in printed["arc-monitor report --since 14d --capacity"]
     assert about_failover("\n".join(printed.values())) == []
     assert fleet.proxy.writes == []
 

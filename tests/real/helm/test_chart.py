@@ -309,8 +309,11 @@ def test_status_page_is_exposed_only_on_request(changes: dict[str, Any], open_to
         (VALUES["everything"], {"ingress__hosts": "[]"}, "ingress.hosts is empty"),
         (SINGLE, {"config__web__token_file": '"/t"', "config__web__open_paths": '["/metrics"]'}, "include /healthz"),
         (None, {**IMAGE, "existingConfigMap": '"fleet"'}, "Copy its 'store' section to config.store"),
-        (None, IMAGE, "config.github is empty"),
-        (None, {**IMAGE, "config": "null"}, "config.github is empty"),
+        (None, IMAGE, "set rbac.watchThisCluster to true"),
+        (None, {**IMAGE, "rbac__watchThisCluster": "true", "githubSecret": '"t"'}, "exactly one connection"),
+        (SINGLE, {"config__notify": '{"slack": {"severity": "page"}}'}, "has no url_file"),
+        (SINGLE, {"config__github": "null"}, "config.pools needs it"),
+        (None, {**IMAGE, "config": "null"}, "config.clusters is empty"),
         (None, {}, "image.repository is required"),
         (
             SINGLE,

@@ -38,7 +38,7 @@ def test_documented_values_are_valid(values: Path) -> None:
         "config", "validate", "-", given=template(values, options=("--show-only", "templates/configmap.yaml"))
     )
     assert (result.code, result.err) == (0, "")
-    assert "valid: 2 clusters, 1 pool, 2 members" in result.out
+    assert "valid: 2 clusters, 0 pools, 0 members; pools are discovered" in result.out
     assert workload(objects(template(values)))["kind"] == "Deployment"
 
 

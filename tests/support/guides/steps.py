@@ -53,7 +53,11 @@ def select(page: str, *sections: str, starts: str | tuple[str, ...] = "") -> lis
     return [step for step in steps(page) if (not sections or step.section in sections) and step.text.startswith(starts)]
 
 
+IN_THE_CLUSTER = select("docs/one-cluster.md", "In the cluster")
+_REPEATED_IN_README = [step for step in steps("README.md") if step.text in {same.text for same in IN_THE_CLUSTER}]
+
 ELSEWHERE = [
+    ("tests/real/cluster/test_stories.py", "Guide(tmp_path, IN_THE_CLUSTER)", 11, IN_THE_CLUSTER + _REPEATED_IN_README),
     (".ci/run", "\nmake test\n", 1, select("README.md", starts="make test ")),
     (".ci/run", "\nmake demo DEMO=--one-cluster\nmake demo\n", 2, select("README.md", starts="arc-monitor demo ")),
     (
@@ -77,7 +81,6 @@ _RUN = {
     "test_install_with_pip": [
         *select("docs/getting-started.md", starts=("python3 -m venv", "pip install")),
         *select("README.md", starts="pip install"),
-        *select("docs/one-cluster.md", "Install"),
     ],
     "test_install_on_a_machine": select("docs/deploy.md", "On a machine"),
     "test_build_and_run_the_image": select("docs/deploy.md", starts="docker "),
@@ -86,7 +89,7 @@ _RUN = {
     "test_shell_completion": select("docs/getting-started.md", "Install", starts=("source ", "arc-monitor ")),
     "test_readme": [step for step in steps("README.md") if step.section],
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
-    "test_one_cluster": [step for step in steps("docs/one-cluster.md") if step.section != "Install"],
+    "test_one_cluster": select("docs/one-cluster.md"),
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
     "test_notifications": select("docs/notifications.md"),
     "test_scenarios": select("docs/development/scenarios.md"),

@@ -43,7 +43,7 @@ FAULTS = {
     "broken yaml": ("github: [\n", ":2:1: invalid YAML"),
     "an unknown key": (GOOD + "timings: {poll: 5s}\n", "timings: unknown key; did you mean 'timing'?"),
     "a missing key": (_changed(", runner_group: arc-us", ""), "members[1].runner_group: missing key"),
-    "a missing section": (_changed("pools:", "#pools:").split("#")[0], "pools: missing key"),
+    "a missing section": (_changed("clusters:", "#clusters:").split("#")[0], "clusters: missing key"),
     "an unknown cluster": (_changed("cluster: us", "cluster: use"), "unknown cluster 'use'; did you mean 'us'?"),
     "one set in two clusters": (
         _changed("runner_group: arc-us", "runner_group: arc-eu"),
