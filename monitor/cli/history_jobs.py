@@ -12,8 +12,8 @@ import msgspec
 import typer
 from rich.console import Console
 
-from monitor.cli.options import Output, UsageError, load_settings, past, print_data, print_lines
-from monitor.cli.status_source import open_store
+from monitor.cli.options import Output, UsageError, past, print_data, print_lines
+from monitor.cli.status_source import monitored_settings, open_store
 from monitor.model.errors import Permanent
 from monitor.model.job_log import JobFilter, Outcome
 from monitor.model.settings import Settings
@@ -52,7 +52,7 @@ def print_jobs(config: Path | None, selection: Selection, output: str) -> None:
     """Print the selected jobs as ``csv`` or in one of the usual formats. What may be missing goes to standard error."""
     now = time.time()
     wanted = selection.filter(now)
-    found = asyncio.run(_read(load_settings(config), wanted, selection, now))
+    found = asyncio.run(_read(monitored_settings(config), wanted, selection, now))
     if output == "csv":
         sys.stdout.write(jobs_csv(found.jobs))
     elif output == Output.TABLE:

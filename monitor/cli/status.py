@@ -26,7 +26,6 @@ from monitor.cli.options import (
     TokenFileOption,
     UrlOption,
     UsageError,
-    load_settings,
     print_data,
     print_lines,
     print_table,
@@ -34,6 +33,7 @@ from monitor.cli.options import (
     warn_ignored,
     warn_with_config,
 )
+from monitor.cli.status_source import monitored_settings
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.text import duration
 
@@ -162,7 +162,7 @@ def explain(
         from monitor.cli.replay import what_if
 
         warn_ignored("--if only reads the recording", **for_job)
-        what_if(load_settings(config), imagined, subject, output)
+        what_if(monitored_settings(config), imagined, subject, output)
         return
     if not subject:
         raise UsageError(
@@ -386,9 +386,9 @@ def report(
         from monitor.cli.review import period_report
 
         seconds = _seconds(since or "14d")
-        _write_report(period_report(load_settings(config), seconds, switch, form, of_capacity=capacity), file)
+        _write_report(period_report(monitored_settings(config), seconds, switch, form, of_capacity=capacity), file)
         return
-    settings = load_settings(config)
+    settings = monitored_settings(config)
     if onset_of(switch) is not None:
         _write_report(asyncio.run(_incident(settings, switch, form)), file)
         return
@@ -483,7 +483,7 @@ def _staleness(document: "StatusDocument") -> str:
 
 
 async def _history(config: Path | None, pool: str, limit: int) -> "tuple[HistoryEntry, ...]":
-    settings = load_settings(config)
+    settings = monitored_settings(config)
     if pool and pool not in settings.fleet.pools:
         raise Permanent(f"unknown pool {pool!r}. Configured pools: {', '.join(settings.fleet.pools)}")
     from monitor.cli.status_source import open_store
