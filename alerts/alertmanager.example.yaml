@@ -1,5 +1,6 @@
 # Example routing for alerts from arc-monitor and its Prometheus rules. Replace the receiver URLs with your own.
 # Validate it with `amtool check-config alerts/alertmanager.example.yaml`.
+# Set `alertmanager.incidents: true` in arc-monitor's configuration, so that each incident is a page of its own.
 route:
   receiver: channel
   # Send one notification per cluster or incident, however many pools are affected.
@@ -22,9 +23,10 @@ route:
       group_interval: 1m
       repeat_interval: 4h
       routes:
-        # Group a cluster's outage and the resulting failover into one page.
-        - matchers: [cluster!=""]
-          group_by: [installation, cluster]
+        # An outage raises several alerts, which don't name their incident. Group them into one page. Without
+        # alertmanager.incidents, a second outage at the same time only updates that page.
+        - matchers: [alertname!~"ArcMonitor(Incident|Down|NoLeader|ObserverBlind|StoreUnwritable|AccessDenied)"]
+          group_by: [installation]
     - matchers: [severity="ticket"]
       receiver: tickets
       repeat_interval: 3d
@@ -59,10 +61,10 @@ inhibit_rules:
   # With alertmanager.incidents in arc-monitor's configuration, arc-monitor pushes one alert per outage. It
   # replaces the alerts from the rules. Only a page inhibits other pages.
   - source_matchers: [alertname="ArcMonitorIncident", severity="page"]
-    target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman)"]
+    target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman|JobsStranded|RerunOverdue|UrgentIncident)"]
     equal: [installation]
   - source_matchers: [alertname="ArcMonitorIncident"]
-    target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman)", severity!="page"]
+    target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman|JobsStranded|RerunOverdue|UrgentIncident)", severity!="page"]
     equal: [installation]
 
 receivers:

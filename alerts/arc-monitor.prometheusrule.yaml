@@ -21,6 +21,8 @@ spec:
       expr: max by (installation, pool, cluster) (arc_monitor_switch_wanted unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool:arc_monitor_switch_can_wait:max
       expr: max by (installation, pool) (arc_monitor_switch_can_wait unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+    - record: pool:arc_monitor_pool_paging:max
+      expr: max by (installation, pool) (arc_monitor_pool_paging unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool_cluster:arc_monitor_member_health:max
       expr: max by (installation, pool, cluster) (arc_monitor_member_health == 2 unless on (installation, job, instance) instance:arc_monitor_leader:outranked) or max by (installation, pool, cluster) (arc_monitor_member_health unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
     - record: pool:arc_monitor_decision:max
@@ -224,6 +226,16 @@ spec:
         description: The oldest {{ $labels.label }} job has been queued for {{ $value | humanizeDuration }}. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
         runbook_url: http://localhost:9630/docs/runbooks/jobs-wait.md
         dashboard: /d/arc-monitor-github
+    - alert: ArcMonitorUrgentIncident
+      expr: max by (installation, incident, reason) (arc_monitor_pool_paging unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+      for: 0m
+      labels:
+        severity: page
+      annotations:
+        summary: Jobs are queued or failing, and need you ({{ $labels.reason }})
+        description: Run `arc-monitor report {{ $labels.incident }}` for the impact, the cause and the next step.
+        runbook_url: http://localhost:9630/docs/runbooks/urgent-incident.md
+        dashboard: /d/arc-monitor-fleet
     - alert: ArcMonitorSameFaultEverywhere
       expr: subject:arc_monitor_finding:max{code=~"ConflictEverywhere|CredentialsRejectedEverywhere|NoHealthyMember|SameFaultEverywhere"} > 0
       for: 1m
@@ -302,7 +314,7 @@ spec:
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running|target-untested"} == 1 unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
       for: 2m
       labels:
-        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+        severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
       annotations:
         summary: Failover blocked for {{ $labels.pool }}
         description: '{{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.'
@@ -312,7 +324,7 @@ spec:
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool_code:arc_monitor_block:max{code="mode-observe"} == 1 unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
       for: 1m
       labels:
-        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+        severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
       annotations:
         summary: '{{ $labels.pool }} needs a manual failover'
         description: '{{ $labels.pool }} needs to fail over, but it is in observe mode, so arc-monitor won''t do it automatically. Run `arc-monitor explain {{ $labels.pool }}` for the next step.'
@@ -322,7 +334,7 @@ spec:
       expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool:arc_monitor_decision:max == 3
       for: 0m
       labels:
-        severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+        severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
       annotations:
         summary: A switch for {{ $labels.pool }} is awaiting approval
         description: arc-monitor has proposed a switch for {{ $labels.pool }}. Review it with `arc-monitor explain {{ $labels.pool }}`, then run `arc-monitor approve` or `arc-monitor deny` before it expires.{{ with printf "arc_monitor_proposal_info{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} The proposal ID is {{ . | first | label "proposal" }}.{{ end }}
@@ -382,7 +394,7 @@ spec:
       expr: 0 * (max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs) > 0) + on (installation, cluster) group_left sum by (installation, cluster) (max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs))
       for: 2m
       labels:
-        severity: '{{ if ge $value 3.0 }}page{{ else }}ticket{{ end }}'
+        severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
       annotations:
         summary: 'Jobs are stranded: {{ $labels.pool }} in {{ $labels.cluster }}'
         description: Jobs of {{ $labels.pool }} that are assigned to {{ $labels.cluster }} must be re-run (at least {{ $value }} in that cluster). List them with arc-monitor stranded.

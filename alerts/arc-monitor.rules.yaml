@@ -43,6 +43,10 @@ groups:
         expr: >-
           max by (installation, pool) (arc_monitor_switch_can_wait
           unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+      - record: pool:arc_monitor_pool_paging:max
+        expr: >-
+          max by (installation, pool) (arc_monitor_pool_paging
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       # Take the worst value: failed (2) on one replica outranks no data (3) on another.
       - record: pool_cluster:arc_monitor_member_health:max
         expr: >-
@@ -318,6 +322,20 @@ groups:
             The oldest {{ $labels.label }} job has been queued for {{ $value | humanizeDuration }}. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
           runbook_url: http://localhost:9630/docs/runbooks/jobs-wait.md
           dashboard: /d/arc-monitor-github
+      # The paging table has already waited. The other rules wait again when their severity changes.
+      - alert: ArcMonitorUrgentIncident
+        expr: >-
+          max by (installation, incident, reason) (arc_monitor_pool_paging
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+        for: 0m
+        labels:
+          severity: page
+        annotations:
+          summary: 'Jobs are queued or failing, and need you ({{ $labels.reason }})'
+          description: >-
+            Run `arc-monitor report {{ $labels.incident }}` for the impact, the cause and the next step.
+          runbook_url: http://localhost:9630/docs/runbooks/urgent-incident.md
+          dashboard: /d/arc-monitor-fleet
       - alert: ArcMonitorSameFaultEverywhere
         expr: 'subject:arc_monitor_finding:max{code=~"ConflictEverywhere|CredentialsRejectedEverywhere|NoHealthyMember|SameFaultEverywhere"} > 0'
         for: 1m
@@ -413,7 +431,7 @@ groups:
           unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 2m
         labels:
-          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+          severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
         annotations:
           summary: 'Failover blocked for {{ $labels.pool }}'
           description: >-
@@ -427,7 +445,7 @@ groups:
           unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 1m
         labels:
-          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+          severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
         annotations:
           summary: '{{ $labels.pool }} needs a manual failover'
           description: >-
@@ -438,7 +456,7 @@ groups:
         expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool:arc_monitor_decision:max == 3
         for: 0m
         labels:
-          severity: '{{ if printf "pool:arc_monitor_switch_can_wait:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}ticket{{ else }}page{{ end }}'
+          severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
         annotations:
           summary: 'A switch for {{ $labels.pool }} is awaiting approval'
           description: >-
@@ -509,7 +527,7 @@ groups:
           sum by (installation, cluster) (max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs))
         for: 2m
         labels:
-          severity: '{{ if ge $value 3.0 }}page{{ else }}ticket{{ end }}'
+          severity: '{{ if printf "pool:arc_monitor_pool_paging:max{installation=%q,pool=%q}" $labels.installation $labels.pool | query }}page{{ else }}ticket{{ end }}'
         annotations:
           summary: 'Jobs are stranded: {{ $labels.pool }} in {{ $labels.cluster }}'
           description: >-

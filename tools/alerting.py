@@ -26,6 +26,7 @@ IN_SCENARIOS: Mapping[str, str] = {
     "ArcMonitorSwitchIncomplete": "P28",
     "ArcMonitorGateNotAsWanted": "A9a",
     "ArcMonitorJobsStranded": "D1",
+    "ArcMonitorUrgentIncident": "D1",
 }
 """Ids of scenario files by alert."""
 

@@ -22,6 +22,7 @@ from monitor.demo.scenario import Scenario, library, named
 from monitor.metrics import FAMILIES, metrics_of
 from monitor.model.text import is_command
 from monitor.model.verdict import Reaction, SubjectKind
+from monitor.records import paging
 from monitor.records.alert_names import alert_of_finding
 from monitor.web.app import openapi
 from tools.alerting import ELSEWHERE, IN_SCENARIOS, IN_SCENES
@@ -137,8 +138,7 @@ the same information. A fault that affects no job is not an incident, and has no
 
 ## Grouping and timing
 
-- A cluster outage that affects several pools produces one message. The example groups by alert and cluster, and Slack
-  messages list the pools. A blocked or proposed switch is grouped with its source cluster.
+- A cluster outage that affects several pools produces one message. Slack messages list the pools.
 - Alerts that start within two cycles of each other are sent together.
 - Each type of [checklist](history.md#checklist) item produces one ticket and is never part of an incident.
 - A confirmed failure is pushed immediately. Problems that often clear on their own, such as GitHub errors and blocked
@@ -153,7 +153,7 @@ fault. It has an `incident` label, and the severity and text of the most urgent 
 alert and starts a new one. The example configuration inhibits the individual alerts while it is firing.
 
 The example's inhibition rules also apply to [Slack, PagerDuty and webhooks](notifications.md). If queued jobs need an
-operator and no other alert pages within two minutes, these receivers get `ArcMonitorIncident`. Alertmanager gets
+operator and no other alert pages, these receivers get `ArcMonitorIncident`. Alertmanager gets
 `ArcMonitorJobsWait` as a page, with an `incident` label.
 
 ## How the alerts are tested
@@ -288,6 +288,7 @@ def files() -> dict[str, str]:
         "docs/development/scenarios.md": scenarios_page(),
         "docs/runbooks/README.md": index_page(),
         "docs/response.md": _with_table("docs/response.md", "states", states_table()),
+        "docs/notifications.md": _with_table("docs/notifications.md", "paging", paging.markdown()),
         "docs/development/responses.md": _with_table("docs/development/responses.md", "responses", response.markdown()),
         "docs/development/phases.md": f"{NOTICE}{PHASES_HEAD}{markdown()}\n",
         "docs/reference/simulator.md": NOTICE + simulator_page(),
@@ -487,7 +488,7 @@ def _alert_row(rule: Mapping[str, Any]) -> str:
     link = "depends on the finding" if "{{" in url else f"[{page}](runbooks/{page})"
     severity = rule.get("labels", {}).get("severity", "same as the finding")
     if "{{" in severity:
-        severity = "page or ticket, depending on the switch"
+        severity = "page or ticket"
     return f"| `{rule['alert']}` | {severity} | {rule.get('for', '0m')} | {_fires_in(rule['alert'])} | {link} |"
 
 

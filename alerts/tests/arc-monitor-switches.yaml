@@ -6,6 +6,8 @@ tests:
 - name: ArcMonitorSwitchBlocked
   interval: 1m
   input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: 1x60
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
     values: 0x4 1x40 0x40
   - series: arc_monitor_block{pool="linux-x64",code="no-ready-target",job="arc-monitor",instance="a:9630"}
@@ -31,15 +33,15 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchBlocked
-- name: 'ArcMonitorSwitchBlocked: only a ticket while another cluster starts the jobs on time'
+- name: 'ArcMonitorSwitchBlocked: only a ticket until its incident pages'
   interval: 1m
   input_series:
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
     values: 1x40
   - series: arc_monitor_block{pool="linux-x64",code="cool-down",job="arc-monitor",instance="a:9630"}
     values: 1x40
-  - series: arc_monitor_switch_can_wait{pool="linux-x64",job="arc-monitor",instance="a:9630"}
-    values: 1x20 stale
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: _x21 1x20
   alert_rule_test:
   - eval_time: 10m
     alertname: ArcMonitorSwitchBlocked
@@ -64,6 +66,8 @@ tests:
 - name: 'ArcMonitorSwitchBlocked: blocks that precede every switch do not alert'
   interval: 1m
   input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: 1x60
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
     values: 1x90
   - series: arc_monitor_block{pool="linux-x64",code="not-confirmed",job="arc-monitor",instance="a:9630"}
@@ -92,6 +96,8 @@ tests:
 - name: ArcMonitorSwitchWanted
   interval: 1m
   input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: 1x60
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
     values: 0x4 1x40 0x40
   - series: arc_monitor_block{pool="linux-x64",code="mode-observe",job="arc-monitor",instance="a:9630"}
@@ -120,6 +126,8 @@ tests:
 - name: ArcMonitorSwitchProposed
   interval: 1m
   input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: 1x60
   - series: arc_monitor_proposal_info{pool="linux-x64",proposal="p-2ea862f8",job="arc-monitor",instance="a:9630"}
     values: _x5 1x20 stale
   - series: arc_monitor_decision{pool="linux-x64",job="arc-monitor",instance="a:9630"}
@@ -337,6 +345,10 @@ tests:
 - name: ArcMonitorJobsStranded
   interval: 1m
   input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: _x8 1x5 stale
+  - series: arc_monitor_pool_paging{pool="gpu",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: _x8 1x5 stale
   - series: arc_monitor_pool_stranded_jobs{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
     values: _x4 2x19 stale
   - series: arc_monitor_pool_stranded_jobs{pool="gpu",cluster="east-1",job="arc-monitor",instance="a:9630"}
@@ -505,3 +517,27 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 55m
     alertname: ArcMonitorFenceOverdue
+- name: 'ArcMonitorUrgentIncident: one page for all pools, without a delay'
+  interval: 1m
+  input_series:
+  - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: _x4 1x5 stale
+  - series: arc_monitor_pool_paging{pool="gpu",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
+    values: _x4 1x5 stale
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: ArcMonitorUrgentIncident
+  - eval_time: 4m
+    alertname: ArcMonitorUrgentIncident
+    exp_alerts:
+    - exp_labels:
+        severity: page
+        incident: i-1
+        reason: blocked
+      exp_annotations:
+        summary: Jobs are queued or failing, and need you (blocked)
+        description: Run `arc-monitor report i-1` for the impact, the cause and the next step.
+        runbook_url: http://localhost:9630/docs/runbooks/urgent-incident.md
+        dashboard: /d/arc-monitor-fleet
+  - eval_time: 11m
+    alertname: ArcMonitorUrgentIncident

@@ -157,6 +157,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
         held=member.held,
+        at_quota=flow.shrinking and _is_limited_by_quota(member),
         losses=losses_of(view, member),
         lost_in_outage=lost_in_outage(view, member),
         losing=still_losing(view, member),
@@ -164,6 +165,17 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,
         replaced_at=memory.replaced_at,
     )
+
+
+def _is_limited_by_quota(member: MemberView) -> bool:
+    """Return whether runners work, and Kubernetes refuses further pods with the words of its quota admission."""
+    refusals = [
+        *(trouble.message for trouble in member.troubles),
+        member.scale_set.controller_error if member.scale_set else "",
+    ]
+    # ARC retries every 30 s, so no runner may be up for a moment after several jobs have ended together.
+    running = member.memory.ran.high if member.memory.ran else member.running
+    return running > 0 and any("exceeded quota" in text for text in refusals)
 
 
 def _demand(member: MemberView) -> Demand | None:

@@ -24,7 +24,7 @@ class JobFlow:
             there. ``down_for`` is until the reading.
         holding: whether most of the wanted runners run and none was lost, so it is only out of capacity. A member
             that is losing runners gets help sooner (scenario K35).
-        shrinking: whether the backlog is a quarter smaller than it has been, or jobs start and few new ones arrive.
+        shrinking: whether jobs start, and the backlog is a quarter smaller than it has been or few new jobs arrive.
     """
 
     readable: bool = False

@@ -360,6 +360,7 @@ class Flow:
         surplus: missing runners that may stand for no queued job, because their job was lost or has just ended.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
+        at_quota: its queue is shrinking behind a ResourceQuota, which then limits it as ``maxRunners`` would.
         held: jobs that have a runner and wait for their own pod. They are part of ``backlog``, not of ``running``.
         losses: the runners that it has lost with their job in the last hours; ``losing`` if that keeps happening.
         lost_in_outage: when each runner went offline that lost its job while the cluster was down.
@@ -399,6 +400,7 @@ class Flow:
     installed_as: tuple[str, str] | None = None
     held: int = 0
     losses: tuple[RunnerLoss, ...] = ()
+    at_quota: bool = False
     losing: bool = False
     lost_in_outage: tuple[float, ...] = ()
     blocked: tuple[float, ...] = ()

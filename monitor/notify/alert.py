@@ -15,7 +15,7 @@ from urllib.parse import quote, urljoin
 from monitor.metrics.health import FINDING
 from monitor.model.records import JobIncident
 from monitor.model.verdict import Severity
-from monitor.records.alert_names import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline
+from monitor.records.alert_names import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline, is_chore
 from monitor.status.actions import Links, OfferedCommand
 
 ACTION_URL = "action_url"
@@ -62,6 +62,7 @@ class Alert:
         brief: the lines of its description that a chat message shows, without evidence; commands are in backticks.
         addition: those of these lines that the record of its incident does not have.
         step: what to do about it, in one sentence; empty if ``brief`` has that.
+        repair: the annotation ``remedy`` of an outage without a standby. People get ``step``, which says more.
         incident: id of the open or mitigated incident that it is about; empty if no job is affected.
         restates: it says nothing that the record of its incident does not, as the alert for the cause does.
         thread: None for a chore or a plain notice, and before it was grouped.
@@ -80,6 +81,7 @@ class Alert:
     brief: tuple[str, ...] = ()
     addition: tuple[str, ...] = ()
     step: str = ""
+    repair: str = ""
     incident: str = ""
     restates: bool = False
     thread: Thread | None = None
@@ -106,6 +108,20 @@ def _pair(name: str, value: str) -> tuple[str, str]:
 def identity_of(key: Key) -> Key:
     """Return the part of an alert's key that stays the same when its severity, code or reaction changes."""
     return tuple((name, value) for name, value in key if name not in _CHANGING)
+
+
+def problem_of(alert: Alert) -> Key:
+    """Return what stays the same while a problem gets worse or is named differently: for a finding, its subject."""
+    labels = alert.labels
+    # A chore or a hint can last for weeks, and an outage is no continuation of it.
+    if alert.severity is Severity.INFO or is_chore(labels.get("code", "")):
+        return alert.key
+    return ((labels.get("kind", ""), labels["subject"]),) if "subject" in labels else identity_of(alert.key)
+
+
+def lasts(alert: Alert) -> bool:
+    """Return whether an alert is a problem that will be resolved, and not an event or a hint."""
+    return alert.ends and alert.severity is not Severity.INFO
 
 
 def group_of(key: Key) -> Key:
@@ -170,13 +186,13 @@ def summary_of(alerts: Sequence[Alert]) -> str:
     return headline(first.title, [alert.labels for alert in alerts])
 
 
-def links(alerts: Sequence[Alert]) -> dict[str, str]:
-    """Return URLs by name for alerts of one problem; the dashboard link needs Grafana's URL."""
+def links(alerts: Sequence[Alert], page_url: str) -> dict[str, str]:
+    """Return URLs by name for alerts of one problem; a link needs the URL of Grafana or of the status page."""
     annotations = alerts[0].annotations
     found = {
         TAKE_ACTION: annotations.get(ACTION_URL, ""),
         "Incident": annotations.get("incident", ""),
-        "Runbook": annotations["runbook_url"],
+        "Runbook": annotations["runbook_url"] if page_url else "",
         "Dashboard": _dashboard(alerts),
     }
     return {word: url for word, url in found.items() if url.startswith("http")}
@@ -278,10 +294,15 @@ def unexplained(active: Collection[Alert], coming: Collection[Alert] = ()) -> li
 
 def without_lead(active: Collection[Alert]) -> list[Alert]:
     """Return a follower's alerts: its own no-data alert is a ticket and suppresses no alerts of other processes."""
-    return [_as_ticket(one) if one.labels["alertname"] == OBSERVER_BLIND else one for one in unexplained(active)]
+    return [_of_follower(one) if one.labels["alertname"] == OBSERVER_BLIND else one for one in unexplained(active)]
 
 
-def _as_ticket(blind: Alert) -> Alert:
+def as_ticket(alert: Alert) -> Alert:
+    """Return the alert with the severity of a ticket."""
+    return replace(alert, labels={**alert.labels, "severity": Severity.TICKET})
+
+
+def _of_follower(blind: Alert) -> Alert:
     return replace(
         blind,
         labels={**blind.labels, "alertname": FOLLOWER_BLIND, "severity": Severity.TICKET},

@@ -1,11 +1,13 @@
 """Send one ticket for each kind of chore, and resolve it only when the chore is known to be done."""
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 
 from monitor.assess.rules.losses import RUNNERS_LOST
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import Chore
 from monitor.model.status import Status
-from monitor.model.text import inline
+from monitor.model.text import DAY, inline
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert
 from monitor.records.alert_names import OTHER, is_chore
@@ -13,6 +15,9 @@ from monitor.records.overview import chore_doc
 
 CHECKLIST = "checklist"
 """Label of such a ticket, with the code of its findings."""
+
+LOSSES_RETURN_WITHIN = DAY
+"""Seconds for which a ticket about lost jobs stays open after the last one. Spot nodes take a job every few hours."""
 
 _MOST_SCALE_SETS = 3
 """Most scale sets whose lost jobs one ticket lists, as many as its title names."""
@@ -53,8 +58,21 @@ class ChoreTickets:
                 brief=_details(chore, status) if chore else alert.brief,
                 step=chore.next_step if chore else "",
             )
+            if chore and code == RUNNERS_LOST.code:
+                self._tickets[code] = _of_losses(self._tickets[code], chore, status)
         self._tickets = {code: ticket for code, ticket in self._tickets.items() if code in listed or code in first}
         return [*others, *self._tickets.values()]
+
+
+def _of_losses(ticket: Alert, chore: Chore, status: Status) -> Alert:
+    """Return the ticket for the cause of the newest lost job. Each cause has its own remedy."""
+    losses = (loss for name in chore.subjects for loss in status.assessment.flows.get(name, UNKNOWN_FLOW).losses)
+    newest = max(losses, key=lambda loss: loss.at, default=None)
+    if newest is None:
+        return ticket
+    summary = f"{ticket.annotations['summary']} ({newest.cause})"
+    labels, annotations = {**ticket.labels, "cause": newest.cause}, {**ticket.annotations, "summary": summary}
+    return replace(ticket, labels=labels, annotations=annotations, lingers=LOSSES_RETURN_WITHIN)
 
 
 def _details(chore: Chore, status: Status) -> tuple[str, ...]:

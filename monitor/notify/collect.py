@@ -1,6 +1,6 @@
 """Derive alerts from the status of a cycle: current problems and the results of switches."""
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
@@ -37,11 +37,10 @@ from monitor.records.alert_names import (
     headline,
     moved_to,
     runbook_url,
-    severity_of,
     slug_of,
 )
-from monitor.records.unaffected import is_unaffected, only_lacked_jobs
-from monitor.records.urgency import LATE, MAY_RESOLVE_WITHIN, SEVERAL, rerun_step
+from monitor.records.paging import IF_IT_LASTS, LATE, UNSEEN, severity_of, severity_of_end, severity_of_pool
+from monitor.records.urgency import rerun_step
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
 
@@ -56,16 +55,10 @@ SLUGS = {
     SWITCH_INCOMPLETE: "switch-incomplete",
 }
 
-REMEMBERED = 3600.0
-"""Seconds for which a switch that did not succeed stays an alert, as in the Prometheus rule."""
-
 DAILY = 86_400.0
 
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
-
-_ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
-"""Kinds of switches that don't change the active cluster, so their outcomes never page."""
 
 _MOST_RUNS = 5
 """Maximum number of runs that an alert lists."""
@@ -170,12 +163,12 @@ def alerts_of(
         if name := alert_of_decision(decision):
             expires_at = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
-            urgent = decision.wanted and not decision.back and not is_unaffected(status, decision.pool)
-            alert = replace(_of_decision(name, decision, labels, expires_at, urgent=urgent), action=approval)
+            severity = severity_of_pool(decision.pool, status)
+            alert = replace(_of_decision(name, decision, labels, expires_at, severity), action=approval)
             add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
     for alert in (
         *_stuck(status, labels, now),
-        *_unsuccessful_switches(status, labels, now),
+        *_unsuccessful_switches(status, labels),
         *_overdue(status, labels),
     ):
         add(alert, passing=False)
@@ -218,10 +211,9 @@ def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Al
             yield _needs_human(state, labels, now)
 
 
-def _unsuccessful_switches(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
+def _unsuccessful_switches(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
     for pool, end in status.ends.newest.items():
-        if end.outcome is not Outcome.DONE and now - end.at < REMEMBERED:
-            severity = Severity.TICKET if only_lacked_jobs(status, pool, end) else severity_of_end(end)
+        if severity := severity_of_end(end, pool, status):
             yield _incomplete(end, pool, severity, labels)
 
 
@@ -244,14 +236,13 @@ def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 
 def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
-    """Yield an alert for each member with stranded jobs that the daemon is not re-running; urgency is by cluster."""
-    in_cluster = Counter(job.cluster for record in status.records.jobs.values() for job in record.for_operator)
+    """Yield an alert for each member with stranded jobs that the daemon is not re-running."""
     for pool, record in status.records.jobs.items():
         by_cluster: dict[str, list[UnfinishedJob]] = defaultdict(list)
         for job in record.for_operator:
             by_cluster[job.cluster].append(job)
         for cluster, jobs in by_cluster.items():
-            severity = Severity.PAGE if in_cluster[cluster] >= SEVERAL else Severity.TICKET
+            severity = severity_of_pool(pool, status)
             own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
             step = rerun_step(jobs)
             sentence = f"At least {count(len(jobs), f'{pool} job')} assigned to {cluster} must be re-run."
@@ -262,9 +253,9 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
-    """Return a page for each incident whose queued jobs need a person, in case none of its alerts pages."""
+    """Return a page for each incident whose jobs need a person, in case none of its alerts pages."""
     alerts = []
-    for incident in (one for one in status.records.incidents if one.is_urgent and one.impact.queued):
+    for incident in (one for one in status.records.incidents if one.is_urgent):
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
         annotations = {
             "summary": lead(incident),
@@ -274,7 +265,7 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
         }
         # An earlier process has sent the page. This one needs time to confirm the cause again, and to continue it.
         inherited = (incident.paged_at or 0.0) < status.snapshot.observer.started_at
-        settles = MAY_RESOLVE_WITHIN if inherited and incident.impact.longest_wait < LATE else 0.0
+        settles = IF_IT_LASTS if inherited and incident.impact.longest_wait < LATE else 0.0
         alert = Alert({**labels, **own}, annotations, incident.started_at, settles=settles, restates=True)
         alerts.append(_at_page(alert, page_url))
     return alerts
@@ -314,16 +305,6 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
     own = {"alertname": NEEDS_HUMAN, "pool": pool, "severity": Severity.PAGE}
     commands = (f"arc-monitor explain {quoted(pool)}", f"arc-monitor history {quoted(pool)}")
     return _alert({**labels, **own}, "Automation has stopped", _Text(sentence, commands), now)
-
-
-def severity_of_end(end: SwitchEnd) -> Severity:
-    """Return the severity of a switch that did not succeed, as in the Prometheus rule.
-
-    A planned switch may end unverified just because no job arrived, and one that was rolled back has changed nothing.
-    If jobs are queued, their own finding pages.
-    """
-    harmless = end.kind is not SwitchKind.FAILOVER and end.outcome is not Outcome.ABANDONED
-    return Severity.TICKET if end.kind in _ROUTINE or harmless else Severity.PAGE
 
 
 def _incomplete(end: SwitchEnd, pool: str, severity: Severity, labels: Mapping[str, str]) -> Alert:
@@ -419,24 +400,31 @@ def _reportable(verdict: Verdict, finding: Finding) -> bool:
 
 
 def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now: float) -> Alert:
-    named = dict(zip(FINDING.labels, finding_labels(finding, severity_of(finding, status)), strict=False))
+    severity = severity_of(finding, status)
+    named = dict(zip(FINDING.labels, finding_labels(finding, severity), strict=False))
     own = {"alertname": alert_of_finding(finding.code, finding.reaction)}
     own |= {name: value for name, value in named.items() if value}
     target = moved_to(finding, status.running)
     moving = [f"Moving jobs to {listed(target)}."] if target else []
-    text = _Text(finding.sentence, finding.hints, finding.evidence, details=moving)
+    unseen = [UNSEEN] if severity is Severity.PAGE and "cluster" in own and not finding.impact else []
+    text = _Text(finding.sentence, finding.hints, finding.evidence, details=[*moving, *unseen])
     since = now if finding.since is None else min(finding.since, now)
-    return _alert(
-        {**labels, **own},
-        finding_title(finding),
-        text,
-        since,
-        runbook_url(slug_of(finding.code)),
-    )
+    alert = _alert({**labels, **own}, finding_title(finding), text, since, runbook_url(slug_of(finding.code)))
+    return replace(alert, repair=_repair(finding, status))
+
+
+def _repair(finding: Finding, status: Status) -> str:
+    """Return the first command for an outage of a pool with one cluster. Other pools get theirs from a decision."""
+    pool, cluster = MemberName.parse(finding.subject.name)
+    members = status.fleet.members_of(cluster) if finding.reaction.switches else ()
+    if all(status.fleet.pools[member.pool].can_fail_over for member in members if pool in {"", member.pool}):
+        return ""
+    command = next(filter(is_command, finding.hints), f"arc-monitor explain {quoted(finding.subject.name)}")
+    return one_line(f"To investigate {cluster}, run: `{command}`")
 
 
 def _of_decision(
-    name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None, *, urgent: bool
+    name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None, severity: Severity
 ) -> Alert:
     blocks = [f"{block.code}: {block.sentence}" for block in decision.blocks]
     details = []
@@ -452,7 +440,6 @@ def _of_decision(
             *hints,
         )
     leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
-    severity = Severity.PAGE if urgent else Severity.TICKET
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
     title = "Failback blocked" if name == SWITCH_BLOCKED and decision.back else _TITLES[name]
     text = _Text(decision.sentence, hints, decision.evidence, blocks, details)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.notify.alert import Alert, AlertUpdate
+from monitor.notify.alert import Alert, AlertUpdate, Key, lasts, thread_of
 from monitor.records.alert_names import INCIDENT
 
 SETTLED = 120.0
@@ -43,9 +43,10 @@ class FollowUps:
             active: alerts that have begun and not ended.
             status: result of the cycle.
         """
-        alerting = {alert.incident for alert in active if alert.ends and alert.severity is not Severity.INFO}
+        alerting = {alert.incident for alert in active if lasts(alert)}
+        threads = {thread_of(alert) for alert in active if lasts(alert)}
         for update in sent:
-            if update.record and _is_message(update, alerting):
+            if update.record and _is_message(update, threads):
                 # A finished switch has no runbook, so the earlier alert remains the source of the links.
                 earlier = None if update.alert.ends else self._told.get(update.record.id)
                 self._told[update.record.id] = _Told(earlier.alert if earlier else update.alert, _facts(update.record))
@@ -54,11 +55,14 @@ class FollowUps:
         notices = []
         for incident in incidents:
             told, facts = self._told[incident.id], _facts(incident)
+            # A newer incident has taken over its pools. "Resolved" has to wait until their jobs run.
+            if any(status.records.of(pool).held_up for pool in incident.pools if incident.closed):
+                continue
             if facts != told.newest:
                 told.newest, told.newest_at = facts, status.at
             # Once the cause is gone, the resolution of the last alert gives the totals.
             ours_to_tell = incident.mitigated or not (incident.jobs_wait or incident.id in alerting)
-            if ours_to_tell and facts != told.facts and status.at - told.newest_at >= SETTLED:
+            if ours_to_tell and facts != told.facts and (incident.closed or status.at - told.newest_at >= SETTLED):
                 told.facts = facts
                 notices.append(_notice(told.alert, status.at))
             if incident.closed and (facts == told.facts or incident.id in alerting):
@@ -66,19 +70,26 @@ class FollowUps:
         return notices
 
 
-def _is_message(update: AlertUpdate, alerting: Collection[str]) -> bool:
+def _is_message(update: AlertUpdate, open_threads: Collection[Key]) -> bool:
     """Return whether Slack shows an update. It omits repetitions, and resolutions while other alerts are left."""
     if update.alert.severity is Severity.INFO:
         return False
     if update.over:
-        return update.alert.ends and update.alert.incident not in alerting
+        return update.alert.ends and thread_of(update.alert) not in open_threads
     return update.was is not None or not update.again
 
 
 def _facts(incident: JobIncident) -> object:
     """Return what is worth another message when it changes."""
     impact = incident.impact
-    return incident.jobs_wait, incident.mitigated, incident.failed_over_to, impact.reruns, impact.lost or 0
+    return (
+        incident.jobs_wait,
+        incident.mitigated,
+        incident.closed,
+        incident.failed_over_to,
+        impact.reruns,
+        impact.lost or 0,
+    )
 
 
 def _notice(last: Alert, now: float) -> Alert:

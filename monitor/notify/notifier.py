@@ -4,6 +4,7 @@ import math
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import Protocol
 
 from monitor.model.errors import MonitorError
@@ -18,6 +19,7 @@ from monitor.notify.alert import (
     Thread,
     group_of,
     identity_of,
+    problem_of,
     unexplained,
     with_action_link,
     without_lead,
@@ -28,15 +30,23 @@ from monitor.notify.delivery import Channel, EventReceiver, OpenHttp
 from monitor.notify.escalation import Escalations
 from monitor.notify.follow_ups import FollowUps
 from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
+from monitor.notify.resolution import may_remain, still_urgent
 from monitor.notify.slack import Slack
-from monitor.notify.threads import Threads, merged, still_urgent, with_incidents
+from monitor.notify.threads import Threads, merged, with_incidents
 from monitor.notify.wording import with_records
-from monitor.records.alert_names import JOBS_WAIT, LOUDNESS
+from monitor.records.alert_names import INCIDENT, JOBS_WAIT, LOUDNESS
 from monitor.status.actions import Links
 
 
 def _itself(key: Key) -> Key:
     return key
+
+
+def _gathers(alert: Alert) -> bool:
+    """Return whether a new alert waits for related ones. An incident's page has waited, and names all its pools."""
+    # A stand-in gives way to an alert that says more.
+    of_table = alert.incident and alert.severity is Severity.PAGE and alert.labels["alertname"] != INCIDENT
+    return alert.ends and not of_table
 
 
 class Ledger:
@@ -106,24 +116,24 @@ class Ledger:
 
     def _gathered(self, alerts: dict[Key, Alert], now: float, gather: float) -> dict[Key, Alert]:
         """Return the alerts, without new ones that are still waiting for related alerts."""
-        new = {key: group_of(alert.key) for key, alert in alerts.items() if key not in self._active and alert.ends}
+        new = {key: group_of(alert.key) for key, alert in alerts.items() if key not in self._active and _gathers(alert)}
         self._waits_since = {group: self._waits_since.get(group, now) for group in new.values()}
         self._waits_since = {group: at for group, at in self._waits_since.items() if now - at < gather}
         early = {key for key, group in new.items() if group in self._waits_since}
         return {key: alert for key, alert in alerts.items() if key not in early}
 
     def _settled(self, alerts: Mapping[Key, Alert], now: float) -> dict[Key, Alert]:
-        """Return alerts that have lasted for long enough, and active ones that have not been gone for long enough."""
-        self._began_at = {key: self._began_at.get(key, now) for key in alerts}
-        self._seen_at = {key: at for key, at in self._seen_at.items() if key in self._active} | dict.fromkeys(
-            self._began_at, now
-        )
-        late = {
-            key: alert
-            for key, alert in self._active.items()
-            if key not in self._began_at and now - self._seen_at[key] < alert.lingers
-        }
-        return {key: alert for key, alert in alerts.items() if now - self._began_at[key] >= alert.settles} | late
+        """Return alerts that have lasted for long enough, and active ones that have not been gone for long enough.
+
+        The time is that of the problem, so one that gets worse or changes its name does not wait again.
+        """
+        problems = {key: problem_of(alert) for key, alert in alerts.items()}
+        self._began_at = {problem: self._began_at.get(problem, now) for problem in problems.values()}
+        settled = {key: alert for key, alert in alerts.items() if now - self._began_at[problems[key]] >= alert.settles}
+        self._began_at |= {problems[key]: -math.inf for key in settled}
+        self._seen_at = {key: self._seen_at[key] for key in self._active} | dict.fromkeys(alerts, now)
+        gone = ((key, alert) for key, alert in self._active.items() if key not in settled)
+        return settled | {key: alert for key, alert in gone if now - self._seen_at[key] < alert.lingers}
 
 
 class NoticeStore:
@@ -155,7 +165,13 @@ class NoticeStore:
         self._written, self._left, self._unsure = None, {}, frozenset(active)
 
     async def keep(
-        self, active: Mapping[Key, Alert], now: float, *, grace: float, delivered: bool, chores: Collection[str] = ()
+        self,
+        active: Mapping[Key, Alert],
+        now: float,
+        *,
+        grace: float,
+        delivered: bool,
+        remains: Callable[[Alert], bool],
     ) -> tuple[AlertUpdate, ...]:
         """Store the alerts that are about to be sent; return alerts and resolutions an earlier process left unsent.
 
@@ -164,7 +180,7 @@ class NoticeStore:
             now: the cycle's time.
             grace: seconds in which a continuing problem must be detected again.
             delivered: no message is pending; otherwise alerts that have ended meanwhile stay stored.
-            chores: codes on the checklist, whose tickets do not end.
+            remains: returns whether the problem of an earlier process's ticket may still be there.
         """
         try:
             await self._write(active, now, delivered=delivered)
@@ -175,7 +191,7 @@ class NoticeStore:
         begun = tuple(AlertUpdate(alert, now) for key, alert in active.items() if key in unsent)
         if now - self._opened_at < grace:
             return begun
-        over = {key: alert for key, alert in self._left.items() if alert.labels.get(CHECKLIST) not in chores}
+        over = {key: one for key, one in self._left.items() if one.severity is Severity.PAGE or not remains(one)}
         self._left = {key: alert for key, alert in self._left.items() if key not in over}
         return (*begun, *(AlertUpdate(alert, now, over=True, again=True) for alert in over.values()))
 
@@ -382,10 +398,13 @@ class Notifications:
         """Return what an earlier process did not send, and store what this one sends."""
         policies = [pool.policy for pool in status.fleet.pools.values()]
         grace = max((policy.confirm_after + policy.clear_after for policy in policies), default=0.0)
-        chores = {chore.code for chore in status.records.checklist}
         delivered = not news and not any(receiver.delivery.pending for receiver in self._direct)
         active = {key: self._escalations.numbered(alert) for key, alert in self._direct_ledger.active.items()}
-        return await self._notices.keep(active, status.at, grace=grace, delivered=delivered, chores=chores)
+        remains = partial(may_remain, status=status)
+        left = await self._notices.keep(active, status.at, grace=grace, delivered=delivered, remains=remains)
+        # Stored alerts have no incident. Without it, their end would read as "Resolved" while its jobs are queued.
+        alerts = with_incidents([update.alert for update in left], status, self._page_url)
+        return tuple(replace(update, alert=alert) for update, alert in zip(left, alerts, strict=True))
 
     def _unexplained(self, alerts: Sequence[Alert]) -> list[Alert]:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""

@@ -222,7 +222,7 @@ def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[
     return ours | {
         "client": "arc-monitor",
         **({"client_url": place(alert, page_url)} if page_url else {}),
-        "links": [{"href": url, "text": word} for word, url in links(alike).items()],
+        "links": [{"href": url, "text": word} for word, url in links(alike, page_url).items()],
         "payload": {
             "summary": ". ".join(filter(None, (wording.summary(alike, update.record), step)))[:_LONGEST_SUMMARY],
             "source": labels.get("cluster") or labels.get("subject") or "arc-monitor",

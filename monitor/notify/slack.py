@@ -282,7 +282,7 @@ def _incident_paragraph(same: Sequence[AlertUpdate], incident: JobIncident, room
         return f"{_heading(first, incident)}\n{details}" + (f"\n<{_text(link)}|Incident>" if link else "")
     alike = [one.alert for one in same if _kind(one) == _kind(first)]
     when = f"{_urgency(first)}. " if first.alert.ends else ""
-    return f"{_heading(first, incident)}\n{when}{details}\n{_links(alike, page_url)}"
+    return f"{_heading(first, incident)}\n{when}{details}\n{_links(alike, page_url)}".rstrip()
 
 
 def _heading(first: AlertUpdate, incident: JobIncident) -> str:
@@ -291,6 +291,8 @@ def _heading(first: AlertUpdate, incident: JobIncident) -> str:
         return f"{_MARKS[alert.severity]} *{lead}*"
     if incident.mitigated:
         return f"{_MITIGATED} *Mitigated: {lead}*"
+    if not incident.resolved:
+        return f"{_MITIGATED} *Recovering: {lead}*"
     # While an alert of the incident is left, it is too early to call it resolved.
     return f"{_DONE} *Resolved: {lead}*" if first.over or alert.labels["alertname"] == INCIDENT else f"{_DONE} *{lead}*"
 
@@ -315,11 +317,12 @@ def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
     if first.was is not None:
         url = alert.annotations.get(ACTION_URL)
         link = f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
-        return f"{line}\n{_urgency(first)}. {_details(remedy, _LONGEST_DETAILS)}{link}".rstrip()
+        why = "\n".join(wording.distinct([remedy, *(alert.brief if alert.severity is Severity.PAGE else ())]))
+        return f"{line}\n{_urgency(first)}. {_details(why, _LONGEST_DETAILS)}{link}".rstrip()
     if not longest:
         return line
     details = _details("\n".join(wording.distinct([remedy, *alert.brief, alert.step])), longest)
-    return f"{line}\n{_urgency(first)}. {details}\n{_links(alike, page_url)}"
+    return f"{line}\n{_urgency(first)}. {details}\n{_links(alike, page_url)}".rstrip()
 
 
 def _urgency(update: AlertUpdate) -> str:
@@ -332,10 +335,11 @@ def _urgency(update: AlertUpdate) -> str:
 
 def _links(alike: Sequence[Alert], page_url: str) -> str:
     """Return the links that fit, the most important first."""
-    places, on_page = links(alike), place(alike[0], page_url)
+    places, on_page = links(alike, page_url), place(alike[0], page_url)
     if on_page and on_page not in places.values():
         places["Status page"] = on_page
-    line = ""
+    code = alike[0].labels.get("code")
+    line = f"Runbook: `arc-monitor explain {_text(code)}`" if code and not page_url else ""
     for word, url in places.items():
         longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
         if _size(longer) <= _LONGEST_LINKS:

@@ -6,18 +6,20 @@ its own, which its incident takes over if one opens. When and why an incident be
 """
 
 import hashlib
+import math
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.switch import incident_id
 from monitor.model.verdict import Severity, SubjectKind
-from monitor.notify.alert import Alert, Key, Thread, fault_of, identity_of, summary_of, urgency
+from monitor.notify.alert import Alert, Thread, as_ticket, fault_of, lasts, problem_of, summary_of, thread_of, urgency
 from monitor.notify.chores import of_chore
+from monitor.notify.resolution import Resolutions
 from monitor.records.alert_names import INCIDENT, OBSERVER_BLIND
 from monitor.records.overview import open_incidents
+from monitor.records.paging import SOON
 
 _DELIVERED_WITHIN = 20.0
 """Seconds for which an incident's page stays at least. Receivers wait for related alerts, and drop a shorter one."""
@@ -44,17 +46,17 @@ def _with_incident(alert: Alert, incident: JobIncident, page_url: str) -> Alert:
     link = {"incident": f"{page_url.rstrip('/')}/incidents/{incident.id}"} if page_url else {}
     same_step = bool(alert.step) and alert.step == incident.next_step
     restates = alert.restates or same_step or _is_cause(alert, incident)
-    # The incident has already waited to see whether a person is needed.
-    confirmed = incident.is_urgent and alert.severity is Severity.PAGE and _is_cause(alert, incident)
-    undelivered_for = (incident.paged_at or 0.0) + _DELIVERED_WITHIN - incident.updated_at if confirmed else 0.0
-    return replace(
-        alert,
-        incident=incident.id,
-        restates=restates,
-        settles=0.0 if confirmed else alert.settles,
-        lingers=max(alert.lingers, undelivered_for),
-        annotations={**alert.annotations, **link},
-    )
+    linked = replace(alert, incident=incident.id, restates=restates, annotations={**alert.annotations, **link})
+    return _in_step_with(incident, linked)
+
+
+def _in_step_with(incident: JobIncident, alert: Alert) -> Alert:
+    """Return an alert that is sent when its incident pages, and not as a ticket a few seconds before that."""
+    if alert.severity is Severity.PAGE and incident.is_urgent and _is_cause(alert, incident):
+        undelivered_for = (incident.paged_at or 0.0) + _DELIVERED_WITHIN - incident.updated_at
+        return replace(alert, settles=0.0, lingers=max(alert.lingers, undelivered_for))
+    about_to_page = incident.updated_at - (incident.needed_since or -math.inf) < SOON
+    return replace(alert, settles=math.inf) if about_to_page and "code" in alert.labels else alert
 
 
 def _is_cause(alert: Alert, incident: JobIncident) -> bool:
@@ -64,49 +66,18 @@ def _is_cause(alert: Alert, incident: JobIncident) -> bool:
     return in_place and alert.labels.get("code") == incident.cause.code
 
 
-def still_urgent(status: Status) -> set[str]:
-    """Return the ids of the incidents whose pages must not end yet."""
-    return {one.id for one in status.records.incidents if one.jobs_wait or _may_relapse(one, status)}
-
-
-def _may_relapse(incident: JobIncident, status: Status) -> bool:
-    """Return whether an incident's scale set is being tried again, and has not started a job since its problem.
-
-    A scale set that was closed for a while looks healthy for lack of work. If the page ended then, each failed retry
-    would page again.
-    """
-    # The problem may come back in another pool of the cluster, which then joins the incident.
-    for cluster in incident.clusters if incident.open_pools else ():
-        for member in status.fleet.members_of(cluster):
-            state, flow = status.pools.get(member.pool), status.assessment.flows.get(member.name, UNKNOWN_FLOW)
-            if state and flow.untested and state.fence(cluster) is None:
-                return True
-    return False
-
-
-def _relieved(alert: Alert, mitigated: Collection[str]) -> Alert:
-    """Return the page for a cause as a ticket if jobs run in spite of it."""
-    if alert.incident in mitigated and alert.restates and "code" in alert.labels and alert.severity is Severity.PAGE:
-        return _as_ticket(alert)
-    return alert
-
-
-def _as_ticket(alert: Alert) -> Alert:
-    return replace(alert, labels={**alert.labels, "severity": Severity.TICKET})
-
-
 def _without_second_pages(
-    alerts: Iterable[Alert], sent: Iterable[Alert], of_incident: Mapping[str, Thread]
+    alerts: Sequence[Alert], sent: Iterable[Alert], of_incident: Mapping[str, Thread]
 ) -> Iterator[Alert]:
-    """Yield the alerts. A ticket in a thread of its own stays one when it joins an incident that already pages."""
-    paging = {alert.thread.group: alert.incident for alert in sent if alert.thread and alert.severity is Severity.PAGE}
+    """Yield the alerts. A ticket in a thread of its own stays one if another thread of its incident pages."""
+    paging = {thread_of(alert): alert.incident for alert in sent if alert.severity is Severity.PAGE}
+    pages = [alert for alert in alerts if alert.incident and alert.severity is Severity.PAGE]
+    for alert in sorted(pages, key=lambda one: thread_of(one) != of_incident[one.incident].group):
+        if alert.incident not in paging.values():
+            paging.setdefault(thread_of(alert), alert.incident)
     for alert in alerts:
-        if alert.incident and alert.thread and alert.severity is Severity.PAGE and alert.thread.group not in paging:
-            if alert.thread.group != of_incident[alert.incident].group and alert.incident in paging.values():
-                yield _as_ticket(alert)
-                continue
-            paging[alert.thread.group] = alert.incident
-        yield alert
+        is_second = alert.incident and alert.severity is Severity.PAGE and thread_of(alert) not in paging
+        yield as_ticket(alert) if is_second else alert
 
 
 class _Places:
@@ -148,6 +119,7 @@ class Threads:
 
     def __init__(self) -> None:
         self._of_incident: dict[str, Thread] = {}
+        self._resolutions = Resolutions()
         self.messages: Mapping[str, str] = {}
         """Slack's message by thread id."""
 
@@ -159,10 +131,7 @@ class Threads:
         stand_ins: Sequence[Alert],
         status: Status,
     ) -> list[Alert]:
-        """Return the alerts with their threads, plus any additional alerts that their incidents need.
-
-        While an incident's jobs are queued, its most urgent alert stays until an equally urgent alert has been sent.
-        Once they run again, its cause no longer pages.
+        """Return the alerts with their threads, plus those that are not resolved yet, and the stand-ins needed.
 
         Args:
             alerts: the active alerts that no other alert explains, with their incidents.
@@ -171,7 +140,18 @@ class Threads:
             stand_ins: a page for each incident that needs a person. It is sent if no alert of the incident pages.
             status: result of the cycle.
         """
-        of_fault = {fault_of(alert): alert.thread for alert in (*sent, *inherited) if alert.thread and alert.ends}
+        self._recall(sent, inherited, status)
+        earlier = [*sent, *inherited]
+        threads = _Assignment(earlier, dict(self._of_incident), self.messages)
+        attached = threads.attach(alerts)
+        attached = [*_without_second_pages(attached, earlier, threads.of_incident)]
+        attached += self._resolutions.unresolved(attached, with_incidents([*sent], status), status)
+        paged = {alert.incident for alert in attached if alert.severity is Severity.PAGE}
+        attached += threads.attach(alert for alert in stand_ins if alert.incident not in paged)
+        return sorted(attached, key=urgency)
+
+    def _recall(self, sent: Iterable[Alert], inherited: Iterable[Alert], status: Status) -> None:
+        """Note the thread of each open incident: that of the most urgent alert which was sent for it first."""
         known = {incident.id for incident in status.records.incidents if not incident.resolved}
         self._of_incident = {name: thread for name, thread in self._of_incident.items() if name in known}
         for alert in sorted(sent, key=urgency):
@@ -181,51 +161,38 @@ class Threads:
         for alert in sorted(inherited, key=urgency, reverse=True):
             if alert.incident in known and alert.thread:
                 self._of_incident[alert.incident] = alert.thread
-        urgent = still_urgent(status)
-        mitigated = {incident.id for incident in status.records.incidents if incident.mitigated} - urgent
-        ordered = sorted(
-            (_relieved(alert, mitigated) for alert in alerts),
-            key=lambda alert: (not alert.incident, fault_of(alert) not in of_fault, urgency(alert)),
-        )
-        of_incident = dict(self._of_incident)
-        attached = [self._with_thread(alert, of_fault, of_incident) for alert in ordered]
-        attached = [*_without_second_pages(attached, [*sent, *inherited], of_incident)]
-        kept = _kept(attached, [alert for alert in sent if alert.incident in urgent])
-        paged = {alert.incident for alert in (*attached, *kept) if alert.severity is Severity.PAGE}
-        needed = (self._with_thread(one, of_fault, of_incident) for one in stand_ins if one.incident not in paged)
-        return sorted((*attached, *kept, *needed), key=urgency)
 
-    def _with_thread(self, alert: Alert, of_fault: dict[Key, Thread], of_incident: dict[str, Thread]) -> Alert:
-        """Return the alert with its thread. That never changes once the alert was sent."""
-        if of_chore(alert):
-            return alert
+
+class _Assignment:
+    """Gives the alerts of one cycle their threads. An alert that was sent keeps its thread."""
+
+    def __init__(self, earlier: Iterable[Alert], of_incident: dict[str, Thread], messages: Mapping[str, str]) -> None:
+        with_thread = [(alert, alert.thread) for alert in earlier if alert.thread and alert.ends]
+        self._of_fault = {fault_of(alert): thread for alert, thread in with_thread}
+        self._of_problem = {problem_of(alert): thread for alert, thread in with_thread}
+        self.of_incident = of_incident
+        self._messages = messages
+
+    def attach(self, alerts: Iterable[Alert]) -> list[Alert]:
+        """Return the alerts with their threads. Those that have one go first, so that their incident takes it over."""
+        ordered = sorted(alerts, key=lambda one: (not one.incident, fault_of(one) not in self._of_fault, urgency(one)))
+        return [alert if of_chore(alert) else self._with_thread(alert) for alert in ordered]
+
+    def _with_thread(self, alert: Alert) -> Alert:
         fault = fault_of(alert)
-        thread = of_fault.get(fault) or of_incident.get(alert.incident)
-        if thread is None and not (alert.incident or _lasts(alert)):
+        thread = (
+            self._of_fault.get(fault) or self.of_incident.get(alert.incident) or self._of_problem.get(problem_of(alert))
+        )
+        if thread is None and not (alert.incident or lasts(alert)):
             return alert
         if thread is None:
             # The id is derived from the alert, so that all replicas compute the same id.
             own_id = incident_id(alert.since, hashlib.sha256(repr(fault).encode()).hexdigest()[:4])
             thread = Thread(alert.incident or own_id, fault)
-        of_fault[fault] = thread
+        self._of_fault[fault] = thread
         if alert.incident:
-            of_incident.setdefault(alert.incident, thread)
-        return replace(alert, thread=replace(thread, message=self.messages.get(thread.id, thread.message)))
-
-
-def _kept(active: Iterable[Alert], sent: Iterable[Alert]) -> list[Alert]:
-    """Return the sent alerts that must not end yet, because their incident would become less urgent."""
-    still_active = {identity_of(alert.key) for alert in active}
-    by_incident: dict[str, list[Alert]] = {}
-    for alert in filter(_lasts, sent):
-        by_incident.setdefault(alert.incident, []).append(alert)
-    kept = []
-    for alerts in by_incident.values():
-        first = min(alerts, key=urgency)
-        most_urgent = [alert for alert in alerts if alert.severity is first.severity]
-        if still_active.isdisjoint(identity_of(alert.key) for alert in most_urgent):
-            kept += [alert for alert in most_urgent if alert.title == first.title]
-    return kept
+            self.of_incident.setdefault(alert.incident, thread)
+        return replace(alert, thread=replace(thread, message=self._messages.get(thread.id, thread.message)))
 
 
 def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
@@ -256,7 +223,3 @@ def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
         annotations = {**first.annotations, "summary": summary}
         alone.append(replace(first, labels={**labels, **own}, annotations=annotations, since=since))
     return alone
-
-
-def _lasts(alert: Alert) -> bool:
-    return alert.ends and alert.severity is not Severity.INFO

@@ -12,6 +12,7 @@ from monitor.model.status import Status
 from monitor.model.text import count, inline, one_line
 from monitor.notify.alert import Alert, AlertUpdate, summary_of
 from monitor.records.incident_text import cause_sentence, impact_sentence, incident_title, response_sentence
+from monitor.records.paging import why_paged
 
 
 def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
@@ -37,7 +38,7 @@ def lead(incident: JobIncident) -> str:
 
 
 def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
-    """Return the lines below the lead: the cause in full, what happened to jobs, and what was done about it."""
+    """Return the lines below the lead: the cause in full, what happened to jobs, what was done, and why it pages."""
     impact = incident.impact
     # The cause is worded as the present state. Once it is gone, its title in the lead is enough.
     is_present = (incident.jobs_wait or incident.mitigated) and not update.over
@@ -46,7 +47,8 @@ def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
     if 0 < impact.stranded < impact.queued:
         sentences.append(f"The queue includes {count(impact.stranded, 'stranded job')}.")
     sentences.append(response_sentence(incident))
-    return [line for line in (inline(cause), inline(" ".join(sentences))) if line]
+    why = why_paged(incident) if incident.is_paging else ""
+    return [line for line in (inline(cause), inline(" ".join(sentences)), why) if line]
 
 
 def next_step(alert: Alert, incident: JobIncident | None) -> str:
@@ -64,12 +66,13 @@ def summary(alike: Sequence[Alert], incident: JobIncident | None) -> str:
 def annotations(update: AlertUpdate) -> dict[str, str]:
     """Return the annotations that receivers get: those of the alert, led by its incident if it has one."""
     alert, incident = update.alert, update.record
+    given = {**({"remedy": alert.repair} if alert.repair else {}), **alert.annotations}
     if incident is None:
-        return dict(alert.annotations)
+        return given
     step = one_line(next_step(alert, incident))
     own = alert.annotations["description"].split("\n")
     return {
-        **alert.annotations,
+        **given,
         "summary": summary([alert], incident),
         "description": "\n".join(distinct([f"{lead(incident)}.", *account(update, incident), step, *own])),
         **({"next_step": step} if step else {}),

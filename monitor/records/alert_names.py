@@ -7,7 +7,6 @@ from urllib.parse import quote_plus
 
 from monitor.assess import RULES
 from monitor.model.member_name import MemberName
-from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.text import listed
 from monitor.model.verdict import (
@@ -21,7 +20,6 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
-from monitor.records.unaffected import affects_no_pool
 
 CODES = frozenset(rule.code for rule in RULES)
 
@@ -189,38 +187,8 @@ def alert_of_decision(decision: Decision) -> str:
 
 def awaits_switch(verdict: Verdict, finding: Finding) -> bool:
     """Return whether people can still repair a fault in place, before it is confirmed and a switch follows."""
-    return finding.code in REPAIRABLE and _unconfirmed(verdict, finding)
-
-
-def severity_of(finding: Finding, status: Status) -> Severity:
-    """Return the current severity of a finding.
-
-    A fault is only a ticket while another cluster starts the jobs on time, and while arc-monitor moves them; before it
-    is confirmed, also if people can repair it in place, or if arc-monitor is about to move them. A switch that is
-    blocked or does not end well has a page of its own.
-    """
-    # Its alert inhibits all others, so it has to page in their place.
-    if alert_of_finding(finding.code) == OBSERVER_BLIND and any(one.is_urgent for one in status.records.incidents):
-        return Severity.PAGE
-    if _stops_a_pool_without_failover(finding, status):
-        return finding.severity
-    if finding.severity is Severity.PAGE and (moved_to(finding, status.running) or affects_no_pool(finding, status)):
-        return Severity.TICKET
-    verdict = status.assessment.verdicts.get(finding.subject)
-    if finding.severity is Severity.PAGE and _awaits_first_job(finding, status):
-        return Severity.TICKET
-    if finding.severity is not Severity.PAGE or verdict is None or not _unconfirmed(verdict, finding):
-        return finding.severity
-    handled = finding.code in REPAIRABLE or _moves_by_itself(finding, status.decisions.values())
-    return Severity.TICKET if handled else Severity.PAGE
-
-
-def _stops_a_pool_without_failover(finding: Finding, status: Status) -> bool:
-    """Return whether a cluster's outage hits a pool that stays there, even if the cluster's other pools move."""
-    if finding.subject.kind is not SubjectKind.CLUSTER or not finding.reaction.switches:
-        return False
-    members = status.fleet.members_of(finding.subject.name)
-    return any(not status.fleet.pools[member.pool].can_fail_over for member in members)
+    unconfirmed = verdict.seen is Health.FAILED and verdict.health is not Health.FAILED
+    return finding.code in REPAIRABLE and finding.reaction.switches and unconfirmed
 
 
 def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:
@@ -228,29 +196,6 @@ def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:
     pool, cluster = MemberName.parse(finding.subject.name)
     leaving = (one for one in running if cluster in one.source and one.target and pool in {"", *one.pools})
     return next((one.target for one in leaving), ())
-
-
-def _unconfirmed(verdict: Verdict, finding: Finding) -> bool:
-    return finding.reaction.switches and verdict.seen is Health.FAILED and verdict.health is not Health.FAILED
-
-
-def _awaits_first_job(finding: Finding, status: Status) -> bool:
-    """Return whether every failover that a finding leads to only waits for the first job of an open standby."""
-    pool, cluster = MemberName.parse(finding.subject.name)
-    leaving = [one for one in status.decisions.values() if cluster in one.source and pool in {"", one.pool}]
-    return bool(leaving) and all(
-        {block.code for block in one.blocks} == {BlockCode.TARGET_UNTESTED} and len(status.pools[one.pool].open) > 1
-        for one in leaving
-    )
-
-
-def _moves_by_itself(finding: Finding, decisions: Iterable[Decision]) -> bool:
-    """Return whether every affected pool will be switched automatically, as far as is known before confirmation."""
-    pool, cluster = MemberName.parse(finding.subject.name)
-    leaving = [one for one in decisions if cluster in one.source and pool in {"", one.pool}]
-    asks = {BlockCode.MODE_OBSERVE, BlockCode.ASK_FIRST}
-    codes = [{block.code for block in one.blocks} for one in leaving]
-    return bool(codes) and all(not found or (BlockCode.NOT_CONFIRMED in found and not found & asks) for found in codes)
 
 
 def headline(title: str, subjects: Sequence[Mapping[str, str]]) -> str:

@@ -11,8 +11,9 @@ from monitor.model.signal import UnknownCause
 from monitor.model.status import Status, TakeoverOutcome
 from monitor.model.text import one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
-from monitor.records.alert_names import LOUDNESS, finding_title, is_chore, severity_of
+from monitor.records.alert_names import LOUDNESS, finding_title, is_chore
 from monitor.records.coverage import NOT_MONITORED, NOT_MONITORED_TITLE, REMEDIES, unmonitored_sentence
+from monitor.records.paging import severity_of
 from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"

@@ -21,6 +21,7 @@ from monitor.model.records import (
     DELAYED_AFTER,
     JOBS_FAIL,
     KEPT_DAYS,
+    Cause,
     Impact,
     IncidentState,
     JobIncident,
@@ -32,22 +33,20 @@ from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, SwitchKind, incident_id
 from monitor.model.text import DAY, listed
-from monitor.model.verdict import Severity
-from monitor.records.causes import SYMPTOMS, Harm, harm_of, newer_cause
+from monitor.records.causes import ALL_BUSY, COLD_START, SYMPTOMS, Harm, harm_of, is_same, newer_cause
+from monitor.records.incident_onset import Delays, Onsets
 from monitor.records.jobs import open_clusters
 from monitor.records.mitigation import with_confirmed_cause, with_present_cause
+from monitor.records.paging import with_urgency
 from monitor.records.pool_readings import BEHIND
 from monitor.records.sampling import CycleSamples
-from monitor.records.urgency import LATE, MAY_RESOLVE_WITHIN, Need, need_for_operator, next_step
+from monitor.records.urgency import next_step
 
 RESOLVED_AFTER = 300.0
 """Seconds for which a pool's jobs must start in time. A relapse before that belongs to the same incident."""
 
 SAME_ONSET = 300.0
 """Seconds within which problems in one cluster must begin to be one outage, while their causes have different names."""
-
-URGENT_AFTER = 20.0
-"""Seconds for which an operator must be needed before a page. A standby may be unready for a single reading."""
 
 UNWATCHED = 3600.0
 """Seconds without a running daemon after which jobs that were queued since belong to a new incident."""
@@ -78,7 +77,7 @@ class IncidentTracker:
         self._current: dict[str, JobIncident] = {}
         self._clear_since: dict[str, float] = {}
         self._seen: dict[str, _Seen] = defaultdict(_Seen)
-        self._needed_since: dict[str, float] = {}
+        self._onsets = Onsets()
 
     @property
     def incidents(self) -> tuple[JobIncident, ...]:
@@ -104,6 +103,9 @@ class IncidentTracker:
         for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
             if name not in inside or self._left_unwatched(self._current[inside[name]], harm, status.at):
                 self._join(harm, harms, status, step)
+        for name in pools.keys() - inside.keys() - harms.keys():
+            if waiting := jobs[name].waiting:
+                self._onsets.add(name, _delays(name, jobs[name], step, status.at), status.at, waiting[0].since)
         entries: list[HistoryEntry] = []
         for incident in tuple(self._current.values()):
             advanced = self._advanced(incident, harms, jobs, status, step)
@@ -129,14 +131,16 @@ class IncidentTracker:
             incident = JobIncident(
                 new_id, IncidentState.ONGOING, harm.since, now, now, (), (), harm.clusters, harm.cause
             )
-        # An incident opens only after jobs have waited for a while.
-        waited = sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting)
+        # An incident opens only after jobs have waited for a while, and some of them have started by then.
+        early, impact = self._onsets.take(name, harm.since), incident.impact
+        waited = max(early.job_seconds, sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting))
+        self._seen[incident.id].started_late += early.started_late
         self._current[incident.id] = replace(
             incident,
             started_at=min(incident.started_at, harm.since),
             pools=_with(incident.pools, [name]),
             open_pools=(*incident.open_pools, name),
-            impact=replace(incident.impact, job_seconds=incident.impact.job_seconds + waited),
+            impact=replace(impact, delayed=max(impact.delayed, early.delayed), job_seconds=impact.job_seconds + waited),
         )
 
     def _advanced(
@@ -160,7 +164,7 @@ class IncidentTracker:
         # While one pool is held up, the waiting jobs of all its pools count.
         waiting = [job for name in pools for job in _affected(jobs[name], now)] if own else []
         advanced = replace(
-            _with_switches(self._with_urgency(incident, own, status), followed, status),
+            _with_switches(with_urgency(incident, own, status), followed, status),
             open_pools=pools,
             updated_at=now,
             impact=self._impact(incident, own, waiting, members, len(lost), step, status),
@@ -186,26 +190,6 @@ class IncidentTracker:
         members = (member for pool in pools for member in pool.members if member.cluster in incident.clusters)
         return [member for member in members if (member.pool, member.cluster) not in taken]
 
-    def _with_urgency(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> JobIncident:
-        """Return the incident as a page once a person is needed. That lasts for as long as jobs wait.
-
-        A relapse pages only if it needs a person too. Often the pool is just full while it works off its backlog.
-        """
-        if incident.is_paging:
-            return incident
-        has_paged, need = incident.severity is Severity.PAGE, need_for_operator(status, harms)
-        lasted = status.at - self._needed_since.setdefault(incident.id, status.at)
-        beyond_doubt_for = lasted if has_paged else lasted - URGENT_AFTER
-        # A need that has lasted stands until the jobs run, because the count of stranded jobs can go up and down.
-        if need is Need.NONE and (beyond_doubt_for <= 0 or not incident.jobs_wait):
-            del self._needed_since[incident.id]
-            return replace(incident, page_ended=has_paged)
-        pressing = need is Need.NOW or incident.impact.longest_wait >= LATE
-        if not harms or beyond_doubt_for < (0.0 if pressing else MAY_RESOLVE_WITHIN):
-            return replace(incident, page_ended=has_paged)
-        del self._needed_since[incident.id]
-        return replace(incident, severity=Severity.PAGE, page_ended=False, paged_at=status.at)
-
     def _impact(
         self,
         incident: JobIncident,
@@ -220,14 +204,14 @@ class IncidentTracker:
         now, seen, before = status.at, self._seen[incident.id], incident.impact
         # A delayed job that starts later than this was queued after the incident's end.
         pools = incident.open_pools if harms or now - incident.affected_at <= DELAYED_AFTER else ()
-        samples = (step.samples[name] for name in pools if name in step.samples)
-        seen.started_late += sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
+        seen.started_late += sum(_started_late(name, step) for name in pools)
         names = {member.name for member in members}
         seen.reruns.update(owed.run.key for owed in status.owed if owed.run.queued and names & {*owed.run.members})
         lost = before.lost
         for harm in harms:
             lost = add_known(lost, _failed_by_cause(harm, step))
-        counts = zip_longest(before.runners_lost, _runners_lost(members, incident.started_at, status), fillvalue=0)
+        period = incident.started_at, now if harms else _harmful_until(incident)
+        counts = zip_longest(before.runners_lost, _runners_lost(members, *period, status), fillvalue=0)
         runners_lost = tuple(map(max, counts))
         # The search, the clusters and GitHub's list of runners may all show the same jobs.
         if without_runner := max(cut_off, sum(runners_lost), _lost_in_outage(members, incident.started_at, status)):
@@ -251,7 +235,6 @@ class IncidentTracker:
     def _keep(self, incident: JobIncident) -> None:
         if incident.closed:
             del self._current[incident.id], self._seen[incident.id]
-            self._needed_since.pop(incident.id, None)
             self._closed = (*self._closed[1 - MOST_KEPT :], incident)
         else:
             self._current[incident.id] = incident
@@ -262,6 +245,19 @@ def _affected(jobs: PoolJobs, now: float) -> Iterator[UnfinishedJob]:
     for job in jobs.waiting:
         if jobs.service in BEHIND or job.member in jobs.held_up or now - job.since > DELAYED_AFTER:
             yield job
+
+
+def _started_late(pool: str, step: CycleSamples) -> int:
+    """Return how many of a pool's jobs are known to have started after a delay in one cycle."""
+    sample = step.samples.get(pool)
+    return sum(sample.waits[_DELAYED:]) if sample and not sample.estimated else 0
+
+
+def _delays(pool: str, jobs: PoolJobs, step: CycleSamples, now: float) -> Delays:
+    """Return what one cycle did to the jobs of a pool."""
+    waits = [now - job.since for job in _affected(jobs, now)]
+    job_seconds = sum(min(seconds, step.seconds) for seconds in waits) - step.overcounted.get(pool, 0.0)
+    return Delays(_started_late(pool, step), sum(seconds > DELAYED_AFTER for seconds in waits), job_seconds)
 
 
 def _quiet_step(state: IncidentState, pools: Sequence[str], jobs: Mapping[str, PoolJobs], status: Status) -> str:
@@ -327,10 +323,17 @@ def _targets(switches: Iterable[Intent], kind: SwitchKind, status: Status) -> It
             yield from map(pool.called, switch.target)
 
 
-def _runners_lost(members: Iterable[Member], since: float, status: Status) -> LossCounts:
-    """Return the runners that these scale sets have lost since a time."""
+def _harmful_until(incident: JobIncident) -> float:
+    """Return until when a lost runner belongs to an incident whose jobs run again. Later ones are on the checklist."""
+    cause = incident.cause
+    takes_runners = cause.wide or cause.code == JOBS_FAIL
+    return max(incident.affected_at, cause.seen_at or 0.0) if takes_runners else incident.affected_at
+
+
+def _runners_lost(members: Iterable[Member], since: float, until: float, status: Status) -> LossCounts:
+    """Return the runners that these scale sets have lost in a period."""
     flows = (status.assessment.flows.get(member.name, UNKNOWN_FLOW) for member in members)
-    losses = [loss for flow in flows for loss in flow.losses if loss.at >= since]
+    losses = [loss for flow in flows for loss in flow.losses if since <= loss.at <= until]
     return count_losses(confirmed(losses, status.snapshot.observer.lost_jobs))
 
 
@@ -372,23 +375,36 @@ def _explains(incident: JobIncident, harm: Harm, harms: Mapping[str, Harm], now:
     """Return whether an open incident has the same cause in the same place; ``harms`` are those of all pools."""
     if not incident.open_pools or now - incident.updated_at >= UNWATCHED:
         return False
-    # The same finding may have hit one of its pools only in this cycle, so that its record doesn't show that yet.
+    # A finding about a cluster or GitHub may hit its pools in different cycles, and in different clusters.
     if harm.finding and any(harms[name].finding == harm.finding for name in incident.open_pools if name in harms):
         return True
-    same = incident.cause.code == harm.cause.code
     if not harm.clusters:
-        return same
+        return incident.cause.code == harm.cause.code
     if harm.clusters[0] not in incident.clusters:
         return False
+    # One of its pools may show the same cause only in this cycle, so that its record doesn't have it yet.
+    causes = (incident.cause, *(harms[name].cause for name in incident.open_pools if name in harms))
+    if any(is_same(cause, harm.cause) for cause in causes):
+        return True
+    # Jobs that were queued after the repair have a problem of their own.
+    if not (incident.jobs_wait or incident.cause_remains) and harm.since > incident.affected_at:
+        return False
     # A problem of the whole cluster also holds up the jobs that were waiting there already.
-    if harm.cause.wide and incident.jobs_wait:
+    if harm.cause.wide or incident.cause.wide:
         return True
     # A pool that had left the incident gets stuck in the same cluster again, before a rule has named the cause.
-    unrepaired = incident.jobs_wait or incident.cause_remains
-    if not harm.cause.code and harm.pool.name in incident.pools and unrepaired:
+    if not harm.cause.code and harm.pool.name in incident.pools:
         return True
-    vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
-    return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)
+    return _may_be_same(incident.cause, harm.cause, abs(harm.since - incident.started_at))
+
+
+def _may_be_same(cause: Cause, other: Cause, apart: float) -> bool:
+    """Return whether one of two causes, which began ``apart`` seconds, is too vague to tell them apart."""
+    codes = {cause.code, other.code}
+    if len(codes) == 1:
+        return "" in {cause.detail, other.detail} or (COLD_START in {cause.detail, other.detail} and apart < SAME_ONSET)
+    # A pool's own limit has nothing to do with another pool's outage.
+    return not SYMPTOMS.isdisjoint(codes - {ALL_BUSY}) and apart < SAME_ONSET
 
 
 def _history(before: JobIncident | None, incident: JobIncident) -> Iterator[HistoryEntry]:

@@ -8,8 +8,8 @@ from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import Cause, JobIncident, UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import Fence, SwitchKind
-from monitor.model.text import quoted
-from monitor.model.verdict import Finding, Health, SubjectKind, Verdict
+from monitor.model.text import HOUR, quoted
+from monitor.model.verdict import Finding, GateState, Health, SubjectKind, Verdict
 from monitor.records.alert_names import is_chore
 from monitor.records.causes import RESTART_TAKES, SYMPTOMS, newer_cause
 from monitor.records.urgency import first_step, rerun_step
@@ -35,7 +35,7 @@ def with_present_cause(
     # Neither missing data nor one good reading shows that a cause is gone.
     unread = incident.cause_remains and any(verdict.seen is Health.BLIND for verdict in verdicts)
     unstable = incident.cause_remains and any(verdict.health is Health.FAILED for verdict in verdicts)
-    untested = [member for member in members if _untested_since_failover(member, status)]
+    untested = [one for one in members if _untested_since_failover(one, status) or awaits_first_job(one.name, status)]
     if broken or unread:
         step = _repair_step(finding, members[0])
     elif untested or unstable:
@@ -88,6 +88,15 @@ def _untested_since_failover(member: Member, status: Status) -> bool:
     return untested and _failover_fence(member, status) is not None
 
 
+def awaits_first_job(member: str, status: Status) -> bool:
+    """Return whether an open member has stalled in the last hour, and has started no job since.
+
+    Its problem also disappears when the queued jobs are cancelled.
+    """
+    flow, gate = status.assessment.flows.get(member, UNKNOWN_FLOW), status.assessment.gates.get(member)
+    return flow.untested and status.at - flow.stalled_at < HOUR and gate is not GateState.SHUT
+
+
 def _repair_step(finding: Finding | None, member: Member) -> str:
     advice = first_step(finding.hints if finding else ())
     return advice or f"To investigate, run: `arc-monitor explain {quoted(member.cluster)}`"
@@ -96,6 +105,8 @@ def _repair_step(finding: Finding | None, member: Member) -> str:
 def _return_step(member: Member, status: Status) -> str:
     """Return the next step for a member that shows no problem any more."""
     fence = _failover_fence(member, status)
+    if fence is None and awaits_first_job(member.name, status):
+        return f"{member.cluster} hasn't started a job since the problem began. Run a workflow to test it."
     if fence is None:
         return f"No action needed. {member.cluster} looks healthy again, and is watched until it is stable."
     untested = ", but hasn't run a job yet" if _untested_since_failover(member, status) else ""

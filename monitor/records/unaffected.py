@@ -3,13 +3,13 @@
 from monitor.decide.overflow import RUNNING_JOBS
 from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW
-from monitor.model.member_name import MemberName, member_name
+from monitor.model.member_name import member_name
 from monitor.model.records import DELAYED_AFTER, JOBS_FAIL, PoolJobs
 from monitor.model.service import Service
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Outcome
 from monitor.model.text import HOUR
-from monitor.model.verdict import Finding, GateState, Health, SubjectKind
+from monitor.model.verdict import GateState, Health
 
 
 def is_unaffected(status: Status, pool: str, jobs: PoolJobs | None = None) -> bool:
@@ -24,8 +24,7 @@ def is_unaffected(status: Status, pool: str, jobs: PoolJobs | None = None) -> bo
     if state is None or pool not in status.fleet.pools or jobs.older_than(DELAYED_AFTER, status.at):
         return False
     # A page lasts as long as its incident, and does not end whenever the last delayed job starts.
-    paging = (one for one in status.records.incidents if one.is_paging)
-    if any(pool in incident.open_pools for incident in paging):
+    if pool in status.records.paging:
         return False
     opened = [member_name(pool, cluster) for cluster in state.open]
     if any(finding.code == JOBS_FAIL for name in opened for finding in assessment.member(name).findings):
@@ -71,12 +70,3 @@ def _starts_jobs(status: Status, member: str) -> bool:
     works = seen is Health.HEALTHY or (seen is Health.BLIND and flow.service is Service.SERVING)
     is_open = assessment.gates.get(member) is GateState.OPEN
     return works and is_open and flow.service in RUNNING_JOBS and not flow.failing
-
-
-def affects_no_pool(finding: Finding, status: Status) -> bool:
-    """Return whether a finding is about a member or cluster, and all pools that run there are unaffected."""
-    kind, name = finding.subject
-    if kind is SubjectKind.MEMBER:
-        return is_unaffected(status, MemberName.parse(name).pool)
-    members = status.fleet.members_of(name) if kind is SubjectKind.CLUSTER else ()
-    return bool(members) and all(is_unaffected(status, member.pool) for member in members)

@@ -1,93 +1,14 @@
-"""Decide whether an incident needs a person now, and what that person should do next."""
+"""Say what the operator should do next about an incident."""
 
 from collections.abc import Collection, Sequence
-from enum import IntEnum
 
 from monitor.decide.manual import joint_remedy
 from monitor.model.fleet import Mode
 from monitor.model.records import UnfinishedJob
-from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.model.switch import SwitchKind
 from monitor.model.text import is_command, listed, one_line, quoted
-from monitor.model.verdict import Decision, Health, Severity
-from monitor.records.alert_names import NOT_NEEDED, severity_of
-from monitor.records.causes import RESTART_TAKES, Harm, waits_for_capacity
-from monitor.records.unaffected import is_unaffected
+from monitor.records.causes import Harm
 from monitor.records.wording import kind_name, opening_step
-
-SEVERAL = 3
-"""Fewest stranded or late jobs for which a person is paged."""
-
-LATE = 540.0
-"""Seconds in the queue after which the daemon's own remedies have evidently not helped."""
-
-
-MAY_RESOLVE_WITHIN = 105.0
-"""Seconds for which a page waits if a person is only needed ``IF_IT_LASTS``.
-
-By default, the alerts for stranded jobs and for a blocked switch take five seconds less, and so come first.
-"""
-
-
-class Need(IntEnum):
-    """How much an incident needs a person."""
-
-    NONE = 0
-    IF_IT_LASTS = 1
-    """Stranded jobs may still start, and a blocked switch may go ahead."""
-    NOW = 2
-
-
-def need_for_operator(status: Status, harms: Sequence[Harm]) -> Need:
-    """Return whether jobs wait or fail, and an operator can help, which excludes a GitHub outage."""
-    ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
-    stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
-    # Jobs that wait for capacity will start by themselves, so they are worth a ticket.
-    stuck = (harm for harm in ours if not (waits_for_capacity(status, harm.jobs) or _briefly_unread(status, harm)))
-    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in stuck)
-    affected = [harm for harm in ours if not is_unaffected(status, harm.pool.name, harm.jobs)]
-    if late >= SEVERAL or any(_cause_is_worth_a_page(status, harm) for harm in affected):
-        return Need.NOW
-    for_switches = max((_need_for_switch(status, harm) for harm in affected), default=Need.NONE)
-    return max(for_switches, Need.IF_IT_LASTS if stranded >= SEVERAL else Need.NONE)
-
-
-def _briefly_unread(status: Status, harm: Harm) -> bool:
-    """Return whether the jobs' clusters may only be restarting their API, which hides the progress of a cold start."""
-    verdicts = (status.assessment.member(member.name) for member in harm.members)
-    return all(one.seen is Health.BLIND and status.at - one.seen_since < RESTART_TAKES for one in verdicts)
-
-
-def _cause_is_worth_a_page(status: Status, harm: Harm) -> bool:
-    finding = harm.finding
-    verdict = status.assessment.verdicts.get(finding.subject) if finding else None
-    confirmed = verdict is not None and verdict.health is not Health.HEALTHY
-    return finding is not None and confirmed and severity_of(finding, status) is Severity.PAGE
-
-
-def _need_for_switch(status: Status, harm: Harm) -> Need:
-    """Return whether a pool's jobs wait for a switch that only an operator can make."""
-    decision = status.decisions.get(harm.pool.name)
-    if decision is None:
-        return Need.NONE
-    if decision.needs_operator and NOT_NEEDED.isdisjoint(one.code for one in decision.blocks):
-        return Need.NOW if decision.proposal else Need.IF_IT_LASTS
-    if _kept_closed(status, decision):
-        return Need.NOW if harm.jobs.service == Service.FULL else Need.IF_IT_LASTS
-    return Need.NONE
-
-
-def _kept_closed(status: Status, decision: Decision) -> bool:
-    """Return whether jobs wait for a member that an outage closed, and that the daemon may not reopen.
-
-    That is worth a page even if the open members are only full. A drained member was closed on purpose.
-    """
-    state = status.pools.get(decision.pool)
-    if not decision.unused or state is None:
-        return False
-    fence = state.fence(decision.unused)
-    return decision.unused in state.shed or (fence is not None and fence.kind is SwitchKind.FAILOVER)
 
 
 def next_step(status: Status, harms: Sequence[Harm]) -> str:

@@ -90,6 +90,10 @@ def page_on(channel: str) -> Falsify:
     return lambda said: replace(said, messages=[Message(channel, said.statements[-1].at, "Outage", urgent=True)])
 
 
+def resolved(title: str) -> Falsify:
+    return lambda said: replace(said, messages=[*said.messages, Message(SLACK, said.statements[-1].at, title)])
+
+
 FIGURES = {
     "queued": "queued",
     "stranded": "stranded",
@@ -111,6 +115,13 @@ OF_AN_OUTAGE: list[tuple[Falsify, str]] = [
     (no_incidents, "no incident"),
     (lambda said: replace(said, pages=[]), "no page"),
     (lambda said: replace(said, alerts=[]), "no page from Alertmanager"),
+    (headline(attention="working hours"), "page beside a calm headline"),
+    (incidents(severity="ticket"), "page for a ticket"),
+    (lambda said: replace(said, pages=[]), "urgent, but not at pagerduty"),
+    (lambda said: replace(said, alerts=[]), "urgent, but not at alertmanager"),
+    (each("messages", urgent=False), "urgent, but not at slack"),
+    (resolved(f"*Resolved: At least 3 linux jobs delayed in {HOME}*"), "resolved while jobs are late"),
+    (resolved(f"Resolved: Cluster is down: {HOME}"), "resolved while jobs are late"),
     (incidents(clusters=["mars"]), "wrong cluster"),
     (incidents(clusters=[AWAY]), "wrong cause"),
     (incidents(pools=["gpu"]), "wrong pool"),

@@ -54,7 +54,7 @@ async def test_outage_of_the_only_cluster_names_impact_and_cause_on_every_channe
     rig.world.faults.clear_all()
     await rig.run(2 * MINUTE)
     assert pager_actions(rig) == ["trigger", "resolve"]
-    assert "*Resolved: At least" in slack(rig)[-1]
+    assert "*Recovering: At least" in slack(rig)[-1]
     assert "are queued" not in slack(rig)[-1]
     assert not about_failover(json.dumps([slack(rig), rig.inbox.pagerduty, rig.inbox.alertmanager], indent=0))
 

@@ -58,7 +58,7 @@ def test_successful_switch_does_not_page(monitoring: MonitoringStack) -> None:
     """Only the failed member may page, if its switch was held up, and its stranded jobs, which this story leaves."""
     start, end = monitoring.moments["Normal operation"][0], monitoring.moments["Planned failback"][1]
     fired = monitoring.prometheus.between('ALERTS{alertstate="firing", severity="page"}', start, end)
-    allowed = {"ArcMonitorDown", "ArcMonitorMemberFailed", "ArcMonitorJobsStranded"}
+    allowed = {"ArcMonitorDown", "ArcMonitorMemberFailed", "ArcMonitorJobsStranded", "ArcMonitorUrgentIncident"}
     assert {one["metric"]["alertname"] for one in fired} <= allowed
     names = {name for name, _ in monitoring.notified("/both/page")}
     assert "ArcMonitorSwitchBlocked" not in names

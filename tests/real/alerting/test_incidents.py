@@ -51,7 +51,7 @@ async def duplicate(rig: NotifyingRig) -> None:
     rig.world.faults.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
     await rig.run(8 * MINUTE)
     rig.world.faults.clear_all()
-    await rig.run(5 * MINUTE)
+    await rig.run(15 * MINUTE)
 
 
 async def github(rig: NotifyingRig) -> None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from support.truth import blame, channels, counts, losses, outages, pages, queue_times
+from support.truth import agreement, blame, channels, counts, losses, outages, pages, queue_times
 from support.truth.case import Case
 from support.truth.happened import ActualEvents
 from support.truth.said import Reported
@@ -22,6 +22,8 @@ CHECKS: tuple[Check, ...] = (
     blame.missing_causes,
     pages.needless_pages,
     pages.needless_alarms,
+    agreement.different_urgencies,
+    agreement.false_resolutions,
     losses.unshown_losses,
     losses.healthy_despite_losses,
     channels.false_titles,

@@ -43,7 +43,7 @@ def _needs_a_person(one: Statement, happened: ActualEvents) -> bool:
         or _assigned_job_is_delayed(one.at, happened)
         or _jobs_fail(one.at, happened)
         or _pool_cant_start_jobs(one, happened)
-        or _daemon_cant_work(one.at, happened)
+        or daemon_cant_work(one.at, happened)
     )
 
 
@@ -71,7 +71,7 @@ def _pool_cant_start_jobs(one: Statement, happened: ActualEvents) -> bool:
     )
 
 
-def _daemon_cant_work(at: float, happened: ActualEvents) -> bool:
+def daemon_cant_work(at: float, happened: ActualEvents) -> bool:
     """Return whether GitHub refuses the daemon's credentials, or no cluster can be read."""
     hidden = {name for fault in happened.faults_in(at - JUST_NOW, at, faults.HIDES_CLUSTER) for name in fault.clusters}
     denied = happened.faults_in(at - JUST_NOW, at, faults.GITHUB_DENIED)

@@ -54,8 +54,10 @@ def inhibitions() -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
 def test_incident_inhibits_all_pushed_alerts_except_observer_blind() -> None:
     """A blind observer's alert inhibits all others; if both inhibited each other, neither would be sent."""
     pushed = {*OF_FINDINGS, OTHER, SWITCH_BLOCKED, SWITCH_PROPOSED, SWITCH_INCOMPLETE, NEEDS_HUMAN} - {OBSERVER_BLIND}
+    pushed |= {"ArcMonitorJobsStranded", "ArcMonitorRerunOverdue"}
+    only_rules = {"ArcMonitorSwitchWanted", "ArcMonitorUrgentIncident"}
     _, rules = inhibitions()
-    assert [names(patterns(one["target_matchers"])["=~"]) for one in rules] == 2 * [pushed | {"ArcMonitorSwitchWanted"}]
+    assert [names(patterns(one["target_matchers"])["=~"]) for one in rules] == 2 * [pushed | only_rules]
     assert ['severity="page"' in rules[0]["source_matchers"], rules[1]["target_matchers"][1:]] == [
         True,
         ['severity!="page"'],
@@ -80,9 +82,7 @@ def test_example_groups_by_the_same_labels() -> None:
     own = [one["group_by"] for one in route["routes"] if "group_by" in one]
     assert own == [["alertname"]], "the dead man's switch alone"
     [pages] = [one for one in route["routes"] if one["matchers"] == ['severity="page"']]
-    assert pages["routes"] == [{"matchers": ['cluster!=""'], "group_by": ["installation", "cluster"]}], (
-        "a fault and its switch"
-    )
+    assert [one["group_by"] for one in pages["routes"]] == [["installation"]], "the alerts of one outage"
 
 
 def alert(name: str, **labels: str) -> Alert:

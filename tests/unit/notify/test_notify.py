@@ -37,7 +37,7 @@ from monitor.notify.delivery import BATCH, EventReceiver, Outbox, secret
 from monitor.notify.notifier import Ledger, Receiver
 from monitor.notify.receivers import RESEND, PagerDuty, Webhook, event
 from monitor.notify.slack import Slack, message
-from monitor.records.alert_names import severity_of
+from monitor.records.paging import severity_of
 
 pytestmark = pytest.mark.anyio
 KEY = "R0123456789ABCDEF0123456789ABCDE"
@@ -258,7 +258,7 @@ def test_untrusted_text_cannot_mention_or_link_in_slack(text: str) -> None:
     alert = Alert(
         {"alertname": text, "severity": "page"}, {"summary": text, "description": text, "runbook_url": "https://x"}, NOW
     )
-    text = message([AlertUpdate(replace(alert, brief=(text,)), NOW)], "")
+    text = message([AlertUpdate(replace(alert, brief=(text,)), NOW)], "https://x")
     assert text.count("<") == 1
     assert "<https://x|Runbook>" in text
 
@@ -295,14 +295,14 @@ def test_dashboard_link_of_a_problem_shows_every_affected_pool(pools: list[str],
         )
         for one in alerts
     ]
-    assert links(sent)["Dashboard"] == f"{path}?{query}"
+    assert links(sent, "")["Dashboard"] == f"{path}?{query}"
 
 
-def test_no_dashboard_link_without_a_grafana_url() -> None:
+def test_no_links_without_the_urls_of_grafana_and_the_status_page() -> None:
     update = AlertUpdate(linked(""), NOW)
     assert update.alert.annotations["dashboard"].startswith("/d/arc-monitor-fleet?")
-    assert message([update], "").endswith("|Runbook>")
-    assert [link["text"] for link in event([update], KEY, "")["links"]] == ["Runbook"]
+    assert message([update], "").endswith(f"Runbook: `arc-monitor explain {update.alert.labels['code']}`")
+    assert event([update], KEY, "")["links"] == []
 
 
 async def test_webhook_message_has_all_active_alerts_of_its_group(tmp_path):

@@ -16,7 +16,7 @@ from monitor.model.records import Cause, IncidentState, JobIncident, PoolJobs, R
 from monitor.model.service import Relief
 from monitor.model.status import Status
 from monitor.model.switch import Fence, Pause
-from monitor.model.verdict import Health, Reaction, Subject, SubjectKind
+from monitor.model.verdict import Health, Reaction, Severity, Subject, SubjectKind
 from monitor.status.build import document
 from monitor.terminal.explain import answer, page, text
 from monitor.terminal.status import status_table
@@ -232,7 +232,8 @@ def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, wh
     status = samples.switching()
     subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
     verdicts = dict(status.assessment.verdicts)
-    verdicts[subject] = replace(verdicts[subject], seen=seen)
+    of_closed_member = replace(verdicts[subject].finding, severity=Severity.TICKET)
+    verdicts[subject] = replace(verdicts[subject], seen=seen, findings=(of_closed_member,))
     after = replace(status, running=(), assessment=replace(status.assessment, verdicts=verdicts))
     found = document(after).headline
     assert (found.title, found.attention) == ("linux-x64 failed over to west-1", "working hours")
@@ -243,4 +244,4 @@ def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, wh
     stopped = {**after.assessment.flows, "linux-x64@west-1": Flow(FlowState.STOPPED)}
     held_up = Records(jobs={"linux-x64": PoolJobs("stalled", held_up=("linux-x64@west-1",))})
     found = document(replace(after, assessment=replace(after.assessment, flows=stopped), records=held_up)).headline
-    assert (found.title, found.attention) == ("linux-x64 failed over to west-1, but new jobs are queuing there", "now")
+    assert (found.title, found.level) == ("linux-x64 failed over to west-1, but new jobs are queuing there", "bad")

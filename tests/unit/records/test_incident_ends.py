@@ -1,0 +1,44 @@
+"""When an incident ends, and what no longer belongs to it."""
+
+from dataclasses import replace
+
+import pytest
+from support.records.situations import HEALTHY, MEMBER, NOW, Timeline, failing, queue, with_flow
+
+from monitor.model.losses import LossCause, RunnerLoss
+from monitor.model.records import PoolJobs
+from monitor.model.verdict import Trait
+
+
+@pytest.mark.parametrize(
+    ("service", "seconds", "resolved"), [("serving", 299, False), ("serving", 300, True), ("full", 900, False)]
+)
+def test_incident_is_resolved_after_five_minutes_unless_its_pool_is_full(service, seconds, resolved):
+    timeline, jobs = Timeline(), PoolJobs(service, queue_known=True)
+    timeline.at(-5, HEALTHY, queue())
+    timeline.at(0, HEALTHY, jobs)
+    assert timeline.at(seconds, HEALTHY, jobs).resolved == resolved
+
+
+def test_incident_whose_jobs_were_cancelled_is_only_mitigated_until_a_job_starts():
+    timeline, untested = Timeline(), with_flow(HEALTHY, untested=True, stalled_at=NOW)
+    timeline.at(0, failing(), queue())
+    timeline.at(5, untested)
+    assert timeline.at(600, untested).mitigated
+    assert timeline.at(605, HEALTHY).closed
+
+
+@pytest.mark.parametrize(("lost_at", "counted"), [(-10, 1), (60, None)])
+def test_runner_that_is_lost_after_jobs_run_again_is_not_counted(lost_at, counted):
+    timeline = Timeline()
+    timeline.at(0, HEALTHY, queue())
+    loss = RunnerLoss("r-1", NOW + lost_at, LossCause.DRAINED, "acme/web", run_id=1, ordinal=1, counted_at=NOW)
+    assert timeline.at(90, with_flow(HEALTHY, losses=(loss,))).impact.lost == counted
+
+
+@pytest.mark.parametrize(("cold_start", "cause"), [(True, "pulling"), (False, "scaling up")])
+def test_only_a_step_of_a_cold_start_replaces_the_cause_at_once(cold_start, cause):
+    backlog = replace(HEALTHY.assessment.flows[MEMBER].backlog, progressing=cold_start)
+    timeline, status = Timeline(), with_flow(HEALTHY, backlog=backlog)
+    timeline.at(0, failing(status, cause="scaling up", traits=Trait.SYMPTOM), queue())
+    assert cause in timeline.at(5, failing(status, cause="pulling", traits=Trait.SYMPTOM), queue()).cause.title
