@@ -4,7 +4,8 @@ from monitor.metrics.exposition import Samples, gauge
 from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
-from monitor.records.alert_names import headline, severity_of, slug_of, title_of
+from monitor.records.alert_names import headline, slug_of, title_of
+from monitor.records.paging import severity_of
 
 VALUES = ", ".join(f"{health.value} {'no data' if health is Health.BLIND else health.word}" for health in Health)
 OBSERVER = gauge("observer_health", f"Health of the daemon itself: {VALUES}.")

@@ -67,6 +67,13 @@ CUT_OFF = gauge(
 INCIDENTS = gauge(
     "incidents_open", "Open incidents. An incident is a period in which jobs are delayed or failing.", "severity"
 )
+PAGING = gauge(
+    "pool_paging",
+    "1 for a pool whose incident needs an operator now. The reason is a row of the paging table.",
+    "pool",
+    "incident",
+    "reason",
+)
 DELAYED = gauge("incident_jobs_delayed", "Jobs delayed by an open incident (a lower bound).", "incident", "code")
 LONGEST = gauge(
     "incident_longest_wait_seconds", "Longest queue time during an open incident, in seconds.", "incident", "code"
@@ -89,6 +96,8 @@ def samples(status: Status) -> Samples:
         yield DELAYED(incident.id, incident.cause.code, value=incident.impact.delayed)
         yield LONGEST(incident.id, incident.cause.code, value=incident.impact.longest_wait)
         yield WAITED(incident.id, incident.cause.code, value=incident.impact.job_seconds)
+    for name, incident in status.records.paging.items():
+        yield PAGING(name, incident.id, incident.paged_for, value=1)
     for approval in approvals(status):
         yield from (PROPOSAL(pool, approval.id, value=1) for pool in approval.pools)
     for chore in status.records.checklist:

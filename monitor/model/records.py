@@ -249,6 +249,7 @@ class Cause:
     Attributes:
         wide: it is about a whole cluster or GitHub, so that it also explains the problems of other pools there.
         seen_at: when its finding was last seen; None in records of older versions.
+        detail: which of its rule's causes it is, such as a failed image pull; empty if the rule names none.
     """
 
     code: str = ""
@@ -256,6 +257,7 @@ class Cause:
     sentence: str = ""
     wide: bool = False
     seen_at: float | None = None
+    detail: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -278,6 +280,8 @@ class JobIncident:
         cause_gone_at: when it was closed, if it stayed mitigated after it was resolved.
         paged_at: when it last began to need a person. Its ``severity`` stays a page from the first time on.
         page_ended: whether its jobs have run again since then, and have not needed a person again.
+        paged_for: the name of the paging table's row that caused that page; empty in records of older versions.
+        needed_since: since when a row has applied, while that is too short for a page.
     """
 
     id: str
@@ -299,6 +303,8 @@ class JobIncident:
     cause_gone_at: float | None = None
     paged_at: float | None = None
     page_ended: bool = False
+    paged_for: str = ""
+    needed_since: float | None = None
 
     @property
     def resolved(self) -> bool:
@@ -462,6 +468,11 @@ class Records:
     slot: Mapping[str, Sample] = field(default_factory=dict)
     totals: Mapping[str, Sample] = field(default_factory=dict)
     store_id: str = ""
+
+    @property
+    def paging(self) -> dict[str, JobIncident]:
+        """The incidents that page, by pool."""
+        return {pool: incident for incident in self.incidents for pool in incident.open_pools if incident.is_paging}
 
     def of(self, pool: str) -> PoolJobs:
         """Return the record of a pool's jobs."""

@@ -11,10 +11,14 @@ from monitor.model.records import JOBS_FAIL, Cause, PoolJobs
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.text import one_line
-from monitor.model.verdict import Finding, Health, Subject, SubjectKind, Trait
+from monitor.model.verdict import Finding, Health, Subject, SubjectKind, Trait, Verdict
 from monitor.records.alert_names import finding_title, is_chore
 
+ALL_BUSY = "AllBusy"
 _SAME_FAULT = "SameFaultEverywhere"
+
+COLD_START = "cold start"
+"""The detail of a cause for all steps of a cold start, such as adding a node and pulling an image."""
 
 PAST_AFTER = 60.0
 """Seconds without its finding after which a cause counts as past. A single reading may miss it."""
@@ -81,7 +85,9 @@ def stored_cause(finding: Finding | None, status: Status) -> Cause:
     title, sentence = finding_title(finding), finding.summary or finding.sentence
     if shared := _shared_problem(finding, status):
         title, sentence = finding_title(shared), f"{shared.summary or shared.sentence} {sentence}"
-    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at)
+    backlog = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).backlog
+    detail = COLD_START if backlog and backlog.progressing else (shared or finding).cause
+    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at, detail)
 
 
 def _shared_problem(finding: Finding, status: Status) -> Finding | None:
@@ -93,6 +99,12 @@ def _shared_problem(finding: Finding, status: Status) -> Finding | None:
     return next((one for one in own if not is_chore(one.code)), None)
 
 
+def is_same(cause: Cause, other: Cause) -> bool:
+    """Return whether two causes are one problem, which may have spread to further clusters or left them."""
+    spread = bool(cause.detail) and _SAME_FAULT in {cause.code, other.code}
+    return cause.detail == other.detail and (cause.code == other.code or spread)
+
+
 def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     """Return an incident's cause after a cycle with this finding.
 
@@ -102,8 +114,7 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     if finding is None:
         return known
     seen = stored_cause(finding, status)
-    # The steps of a cold start have titles of their own, and share one sentence.
-    if known.code in SYMPTOMS or seen.title == known.title or seen.sentence == known.sentence:
+    if known.code in SYMPTOMS or is_same(seen, known):
         return seen
     if Trait.AFTEREFFECT in finding.traits:
         return replace(known, seen_at=status.at)
@@ -133,13 +144,17 @@ def waits_for_capacity(status: Status, jobs: PoolJobs) -> bool:
     if jobs.service == Service.FULL:
         return True
     flows = [status.assessment.flows[name] for name in jobs.held_up]
-    return bool(flows) and all(flow.backlog is not None and flow.backlog.progressing for flow in flows)
+    return bool(flows) and all(flow.at_quota or (flow.backlog and flow.backlog.progressing) for flow in flows)
+
+
+def verdicts_of(status: Status, pool: Pool, members: Iterable[Member]) -> list[Verdict]:
+    """Return the verdicts of some members, which include their clusters' findings, and that of their pool."""
+    of_pool = status.assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
+    return [*(status.assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
 
 
 def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs) -> Finding | None:
-    assessment = status.assessment
-    of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
-    verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
+    assessment, verdicts = status.assessment, verdicts_of(status, pool, members)
     findings = (finding for verdict in verdicts for finding in verdict.findings)
     own = main_cause(finding for finding in findings if not _may_be_restart(finding, jobs, status))
     github = assessment.github(pool.connection)

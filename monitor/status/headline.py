@@ -31,12 +31,12 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
-from monitor.records.alert_names import LOUDNESS, severity_of
+from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
 from monitor.records.jobs import open_clusters
 from monitor.records.overview import open_incidents
-from monitor.records.unaffected import is_unaffected
+from monitor.records.paging import needs_operator_now
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.coverage import with_coverage
 from monitor.status.good_news import github_coverage, late_jobs, unread_sources, unready_nodes
@@ -69,7 +69,7 @@ _ATTENTION = {"ok": NO_ATTENTION, "busy": NO_ATTENTION, "warn": WORKING_HOURS, "
 def headline(status: Status) -> HeadlineDoc:
     """Return the most important message of a cycle, including stranded jobs.
 
-    The state of the fleet decides how urgent it is. While jobs are held up, the words are those of their incident.
+    The paging table decides whether it is urgent. While jobs are held up, the words are those of their incident.
     """
     general = _general(up_to_date(status))
     incident = _leading_incident(general, status)
@@ -112,12 +112,12 @@ def _in_words_of(incident: JobIncident, general: HeadlineDoc, status: Status) ->
 
 
 def _attention(found: HeadlineDoc, status: Status) -> str:
-    """Return the urgency. While jobs wait it is at least that of their incident, which the pager has too."""
-    waiting = [incident for incident in _ongoing(status) if incident.impact.queued]
-    if any(incident.is_urgent for incident in waiting):
+    """Return the urgency. It asks for a person now only if the pager does."""
+    if needs_operator_now(status):
         return NOW
-    if found.attention == NOW and _all_pools_unaffected(status):
+    if found.attention == NOW:
         return WORKING_HOURS
+    waiting = [incident for incident in _ongoing(status) if incident.impact.queued]
     limit = status.fleet.thresholds.queue_age
     late = any(status.records.of(name).older_than(limit, status.at) for one in waiting for name in one.open_pools)
     unresolved = (name for incident in status.records.incidents if incident.jobs_wait for name in incident.open_pools)
@@ -125,16 +125,6 @@ def _attention(found: HeadlineDoc, status: Status) -> str:
     if found.attention == NO_ATTENTION and (late or may_be_late or _queue_unknown(status) is not None):
         return WORKING_HOURS
     return found.attention
-
-
-def _all_pools_unaffected(status: Status) -> bool:
-    """Return whether members have failed, but others start the jobs of every pool with a problem on time."""
-    failed = {one.pool for one in status.fleet.members if status.assessment.member(one.name).health is Health.FAILED}
-    if not failed or _automation_stopped(status) or any(record.for_operator for record in status.records.jobs.values()):
-        return False
-    held_up = {name for name, record in status.records.jobs.items() if record.held_up}
-    to_switch = {name for name, decision in status.decisions.items() if decision.wanted}
-    return all(is_unaffected(status, name) for name in failed | held_up | to_switch)
 
 
 def _ongoing(status: Status) -> list[JobIncident]:
@@ -332,18 +322,7 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
     # A cluster stays failed for as long as it is unreachable, also after GitHub shows that its jobs start again.
     if jobs == _RUNNING and all(_works_unseen(status, cluster) for cluster in {one.cluster for one in serving}):
         return HeadlineDoc("warn", US, title, why)
-    if leaving:
-        return HeadlineDoc("bad", US, title, why, NO_ATTENTION)
-    return HeadlineDoc("bad", US, title, why, NOW if any(_is_urgent(status, one) for one in serving) else WORKING_HOURS)
-
-
-def _is_urgent(status: Status, failed: _Failed) -> bool:
-    """Return whether a failed member needs a person now. If another open one may run the jobs, its alert decides."""
-    state, finding = status.pools.get(failed.pool.name), failed.verdict.finding
-    opened = (status.assessment.member(member_name(failed.pool.name, name)) for name in (state.open if state else ()))
-    if finding is None or all(verdict.health is Health.FAILED for verdict in opened):
-        return True
-    return severity_of(finding, status) is Severity.PAGE
+    return HeadlineDoc("bad", US, title, why, NO_ATTENTION if leaving else WORKING_HOURS)
 
 
 def _works_unseen(status: Status, cluster: str) -> bool:
