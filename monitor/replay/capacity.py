@@ -53,7 +53,10 @@ def capacity(
     if len(rows) < _JOBS_FOR_A_SIZE:
         return structs.replace(answer, summary=wording.too_few_jobs(len(rows), _JOBS_FOR_A_SIZE))
     checked = not answer.declined
-    answer = structs.replace(answer, provisional=_provisional(replays), losses=_losses(replays, checked=checked))
+    losses = _losses(replays, checked=checked)
+    if not checked and answer.measured and answer.measured.on_time < answer.percent:
+        losses = [structs.replace(loss, sentence=f"{loss.sentence} {wording.LATE_TODAY}") for loss in losses]
+    answer = structs.replace(answer, provisional=_provisional(replays), losses=losses)
     answer = structs.replace(answer, basis=wording.basis(answer))
     if only_losses:
         return answer

@@ -18,6 +18,8 @@ UNSEEN_QUEUE: Final = (
 
 SHORT_HISTORY: Final = "The size is provisional, because there are few jobs or days. Other days may be busier."
 
+LATE_TODAY: Final = "Jobs already miss the objective, and a limit alone may not change that."
+
 _ROBUST_UP_TO: Final = 95
 """The percentage up to which the margin has held for later weeks. For 99 %, they needed up to 1.8 times the limit."""
 
@@ -83,7 +85,7 @@ def replay_differs(unexplained: int, peak: int) -> str:
     if unexplained:
         why = (
             f"Limits and ordinary starts don't explain {unexplained}% of the queue time. "
-            f"At most {count(peak, 'job')} ran at once. Look for a shortage of nodes, a quota, approvals, "
+            f"At most {count(peak, 'job')} ran at once. Look for slow or missing nodes, a quota, approvals, "
             "concurrency groups, or a limit that used to be lower."
         )
     else:

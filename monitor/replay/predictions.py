@@ -15,7 +15,7 @@ from monitor.model.capacity import MemberLimits, PredictionDoc, WaitingDoc
 from monitor.model.job_log import JobRow
 from monitor.model.text import DAY, HOUR, MINUTE
 from monitor.replay.question import Question, total_limits
-from monitor.replay.queue import LimitsSince, Pause, Starts, Workload, no_pause, replay_history, replay_queue
+from monitor.replay.queue import LimitsSince, Pause, Replayed, Starts, Workload, no_pause, replay_history, replay_queue
 from monitor.replay.starts import arrivals_of, learn_starts, quantile
 
 FEWEST_JOBS: Final = 200
@@ -82,11 +82,6 @@ class Replays:
         """Whether the starts were measured on pods. Otherwise they are guessed from the queue times."""
         return 2 * sum(bool(row.node) for row in self.rows) > len(self.rows)
 
-    @cached_property
-    def past_limits(self) -> list[LimitsSince]:
-        """The limits that the active clusters had, the oldest first."""
-        return _limits_over_time(self.rows, self.question.active)
-
     def starts_in(self, members: Sequence[MemberLimits]) -> Starts:
         """Return how runners start in these clusters.
 
@@ -110,7 +105,11 @@ class Replays:
 
     def past_waits(self) -> list[float]:
         """Return the wait of each job in a replay with the limits of its time."""
-        return replay_history(self._workload, self.starts, self.past_limits, self._pause).waits
+        history = _limits_over_time(self.rows, self.question.active)
+        replayed = replay_history(self._workload, self.starts, history, self._pause)
+        if len(history) == 1:  # then it is also the prediction for these limits
+            self._remember(replayed, self.starts, history[0].min_runners, history[0].max_runners)
+        return replayed.waits
 
     def predict(self, starts: Starts, min_runners: int, max_runners: int | None) -> PredictionDoc:
         """Return the figures of a replay."""
@@ -149,22 +148,28 @@ class Replays:
 
     def _remembered(self, starts: Starts, min_runners: int, max_runners: int | None) -> tuple[PredictionDoc, int]:
         key = starts, min_runners, max_runners
+        unlimited = self._predictions.get((starts, min_runners, None))
+        if unlimited and max_runners and max_runners >= unlimited[1]:  # a limit that is never reached changes nothing
+            return structs.replace(unlimited[0], max_runners=max_runners), unlimited[1]
         if key not in self._predictions:
-            replayed, question = replay_queue(self._workload, *key, self._pause), self.question
-            waiting, hours = waiting_of(replayed.waits, question.within), replayed.runner_seconds / HOUR
-            self._pause()
-            prediction = PredictionDoc(
-                min_runners=min_runners,
-                max_runners=max_runners,
-                current=False,
-                waiting=waiting,
-                met=waiting.on_time >= question.percent,
-                worst_day=self._worst_day(replayed.waits),
-                runner_hours=round(hours, 1),
-                cost=round(hours * question.price, 2) if question.price else None,
-            )
-            self._predictions[key] = prediction, replayed.most_runners
+            self._remember(replay_queue(self._workload, *key, self._pause), *key)
         return self._predictions[key]
+
+    def _remember(self, replayed: Replayed, starts: Starts, min_runners: int, max_runners: int | None) -> None:
+        question = self.question
+        waiting, hours = waiting_of(replayed.waits, question.within), replayed.runner_seconds / HOUR
+        self._pause()
+        prediction = PredictionDoc(
+            min_runners=min_runners,
+            max_runners=max_runners,
+            current=False,
+            waiting=waiting,
+            met=waiting.on_time >= question.percent,
+            worst_day=self._worst_day(replayed.waits),
+            runner_hours=round(hours, 1),
+            cost=round(hours * question.price, 2) if question.price else None,
+        )
+        self._predictions[starts, min_runners, max_runners] = prediction, replayed.most_runners
 
     def _worst_day(self, waits: Sequence[float]) -> float | None:
         days = [int(arrival.queued_at) // DAY for arrival in self._workload.arrivals]

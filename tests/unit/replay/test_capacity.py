@@ -204,6 +204,7 @@ def test_waiting_that_the_limit_does_not_explain_is_the_answer():
     answer = capacity(history(8), question(standby=None))
     assert (answer.change, answer.values, answer.unexplained > 80) == ("investigate", [], True)
     assert f"the limits don't explain {answer.unexplained}% of the waiting" in answer.summary
+    assert "a limit alone may not change that" in answer.losses[0].sentence
 
 
 def test_old_rows_are_checked_against_the_limits_of_their_time():
