@@ -32,6 +32,7 @@ groups:
         expr: >-
           max by (installation, code, kind, subject, pool, cluster, severity, reaction)
           (arc_monitor_finding{rank="chosen", reaction!="none"}
+          unless on (installation, code, kind, subject, severity) arc_monitor_finding_muted
           unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       - record: pool_code:arc_monitor_block:max
         expr: max by (installation, pool, code) (arc_monitor_block unless on (installation, job, instance) instance:arc_monitor_leader:outranked)

@@ -5,6 +5,7 @@ from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.records.alert_names import headline, slug_of, title_of
+from monitor.records.muting import is_muted
 from monitor.records.paging import severity_of
 
 VALUES = ", ".join(f"{health.value} {'no data' if health is Health.BLIND else health.word}" for health in Health)
@@ -42,6 +43,9 @@ TEXT = gauge(
     "summary",
     "sentence",
     "runbook",
+)
+MUTED = gauge(
+    "finding_muted", "1 for each active ticket that notify.mute applies to.", "code", "kind", "subject", "severity"
 )
 DRIFT = gauge(
     "drift",
@@ -100,6 +104,12 @@ def _findings(status: Status) -> Samples:
                 texts[labels[:3]] = status.sentences.get((finding.code, finding.subject), finding.sentence)
     for labels, rank in ranks.items():
         yield FINDING(*labels, rank, value=1)
+    tickets = dict.fromkeys(
+        labels[:4] for labels in ranks if labels[FINDING.labels.index("severity")] == Severity.TICKET
+    )
+    for code, kind, name, pool in tickets:
+        if is_muted(status, code, [pool]):
+            yield MUTED(code, kind, name, Severity.TICKET, value=1)
     for (code, kind, name), sentence in texts.items():
         pool, cluster = MemberName.parse(name)
         summary = headline(title_of(code, SubjectKind(kind)), [{"pool": pool, "cluster": cluster, "subject": name}])

@@ -361,6 +361,12 @@ class Chore:
     since: float
     muted: tuple[tuple[str, str], ...] = ()
 
+    @property
+    def unmuted(self) -> list[str]:
+        """The subjects that still need attention."""
+        muted = dict(self.muted)
+        return [name for name in self.subjects if name not in muted]
+
 
 class UnfinishedJob(NamedTuple):
     """A job that is queued or has lost its runner.

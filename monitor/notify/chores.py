@@ -66,7 +66,7 @@ class ChoreTickets:
 
 def _of_losses(ticket: Alert, chore: Chore, status: Status) -> Alert:
     """Return the ticket for the cause of the newest lost job. Each cause has its own remedy."""
-    losses = (loss for name in chore.subjects for loss in status.assessment.flows.get(name, UNKNOWN_FLOW).losses)
+    losses = (loss for name in chore.unmuted for loss in status.assessment.flows.get(name, UNKNOWN_FLOW).losses)
     newest = max(losses, key=lambda loss: loss.at, default=None)
     if newest is None:
         return ticket
@@ -78,7 +78,7 @@ def _of_losses(ticket: Alert, chore: Chore, status: Status) -> Alert:
 def _details(chore: Chore, status: Status) -> tuple[str, ...]:
     """Return what was seen. For lost jobs, that is the count and the newest addresses of each scale set."""
     verdicts = map(
-        status.assessment.member, chore.subjects[:_MOST_SCALE_SETS] if chore.code == RUNNERS_LOST.code else ()
+        status.assessment.member, chore.unmuted[:_MOST_SCALE_SETS] if chore.code == RUNNERS_LOST.code else ()
     )
     findings = [finding for verdict in verdicts for finding in verdict.findings if finding.code == chore.code]
     lines = [line for finding in findings for line in (finding.sentence, *(fact.text for fact in finding.evidence))]

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Protocol
 
+from monitor.config.time_of_day import parse_time_of_day
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Store
 from monitor.model.settings import Settings
@@ -27,6 +28,7 @@ from monitor.notify.alert import (
 from monitor.notify.chores import CHECKLIST, ChoreTickets
 from monitor.notify.collect import alerts_of, runs_again, stand_ins, successful_switches
 from monitor.notify.delivery import Channel, EventReceiver, OpenHttp
+from monitor.notify.digest.sender import Digest
 from monitor.notify.escalation import Escalations
 from monitor.notify.follow_ups import FollowUps
 from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
@@ -35,6 +37,7 @@ from monitor.notify.slack import Slack
 from monitor.notify.threads import Threads, merged, with_incidents
 from monitor.notify.wording import with_records
 from monitor.records.alert_names import INCIDENT, JOBS_WAIT, LOUDNESS
+from monitor.records.muting import is_muted
 from monitor.status.actions import Links
 
 
@@ -290,7 +293,8 @@ class Notifications:
         self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
         self._store = store
         self._notices = NoticeStore(store)
-        self._receivers = (*self._peers, *self._direct)
+        self._digest = _digest(settings, http, store)
+        self._receivers: tuple[Receiver | Digest, ...] = (*self._peers, *self._direct, *filter(None, [self._digest]))
 
     async def notify(self, status: Status) -> None:
         """Queue alerts that are new, due again or resolved; they are sent in the background."""
@@ -299,7 +303,7 @@ class Notifications:
         alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url, self._page_url)
         if not status.leader:
             alerts = without_lead(alerts)
-        alerts = with_incidents(alerts, status, self._page_url)
+        alerts = [alert for alert in with_incidents(alerts, status, self._page_url) if not _is_muted(alert, status)]
         updates = self._ledger.update(alerts, status.at)
         inherited = await self._notices.inherited(status.at) if sends and self._direct else ()
         direct = self._by_thread(alerts, with_incidents([*inherited], status), status)
@@ -374,6 +378,7 @@ class Notifications:
             own = pages if isinstance(receiver.channel, PagerDuty) else updates
             if isinstance(receiver.channel, Slack):
                 own += self._followed_up(updates, status)
+                own = await self._digest.hold(own, status) if self._digest else own
             receiver.push(self._linked(own), sends=sends)
 
     def _followed_up(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
@@ -437,6 +442,18 @@ class Notifications:
         """Close all receivers."""
         for receiver in self._receivers:
             await receiver.close()
+
+
+def _is_muted(alert: Alert, status: Status) -> bool:
+    labels = alert.labels
+    return alert.severity is Severity.TICKET and is_muted(status, labels.get("code", ""), [labels.get("pool", "")])
+
+
+def _digest(settings: Settings, http: OpenHttp, store: Store) -> Digest | None:
+    access, page_url = settings.notify.slack, settings.alertmanager.page_url
+    if access is None or not access.digest:
+        return None
+    return Digest(parse_time_of_day(access.digest), store, Slack(access, page_url, http), page_url)
 
 
 def peers(settings: Settings, http: OpenHttp) -> tuple[Receiver, ...]:

@@ -8,8 +8,8 @@ the incident more urgent is also shown in the channel (https://docs.slack.dev/re
 https://docs.slack.dev/reference/methods/chat.postMessage).
 """
 
-import re
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from urllib.parse import urlsplit
 
@@ -38,19 +38,17 @@ from monitor.notify.alert import (
     urgency,
 )
 from monitor.notify.delivery import Http, OpenHttp, judge, secret
+from monitor.notify.slack_text import LONGEST, escaped, fitted, shortened, size
 from monitor.records.alert_names import INCIDENT, LOUDNESS, SWITCH_PROPOSED
 from monitor.system.log import clean
 
 _log = structlog.get_logger(__name__)
 
 _AT_A_TIME = 100
-_LONGEST = 4000
-"""Bytes of a message after escaping. Slack splits a longer post, and ``chat.update`` refuses a longer text."""
 _LONGEST_SUMMARY = 400
 _LONGEST_DETAILS = 2000
 _LONGEST_LINKS = 1400
 _MORE = "... and {} more. Run `arc-monitor status` for the full list."
-_COMMAND = re.compile(r"(`[^`\n]+`)")
 _WHEN = {"page": "Needs attention now", "ticket": "Not urgent", "info": "For information only"}
 _RAISED = {"page": "Escalated: needs attention now", "ticket": "Raised to low urgency"}
 _LOWERED = {"ticket": "Downgraded to low urgency", "info": "Downgraded to informational"}
@@ -105,6 +103,14 @@ class Slack:
                 return
         if text:
             await self.post_to_webhook(text)
+
+    async def post(self, text: str) -> None:
+        """Post a message that belongs to no thread, in the same way as ``deliver``."""
+        if self._access.bot is not None:
+            with suppress(Permanent):
+                await self.post_to_channel(self._access.bot, text)
+                return
+        await self.post_to_webhook(text)
 
     async def _post_as_bot(
         self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
@@ -242,7 +248,7 @@ def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key
             together.setdefault((one.record.id, one.over) if one.record else _kind(one), []).append(one)
     explained: set[object] = {*known}
     parts: list[str] = []
-    left = _LONGEST - len(_MORE.format(len(together)))
+    left = LONGEST - len(_MORE.format(len(together)))
     for number, same in enumerate(together.values()):
         first, room = same[0], min(_LONGEST_DETAILS, left // 2)
         topics = {group_of(first.alert.key), first.alert.thread.id if first.alert.thread else ""} - {""}
@@ -255,7 +261,7 @@ def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key
             part = _incident_paragraph(same, first.record, room, page_url)
         else:
             part = _paragraph(same, room if new else 0, page_url)
-        left -= _size(part) + 2
+        left -= size(part) + 2
         if left < 0:
             return "\n\n".join([*parts, _MORE.format(len(together) - number)])
         parts.append(part)
@@ -276,17 +282,17 @@ def _incident_paragraph(same: Sequence[AlertUpdate], incident: JobIncident, room
         lines += _own_lines(same)
     if incident.jobs_wait or incident.mitigated or not (first.over or first.alert.restates):
         lines.append(wording.next_step(first.alert, incident))
-    details = _details("\n".join(wording.distinct(lines)), room)
+    details = fitted("\n".join(wording.distinct(lines)), room)
     if first.over:
         link = first.alert.annotations.get("incident")
-        return f"{_heading(first, incident)}\n{details}" + (f"\n<{_text(link)}|Incident>" if link else "")
+        return f"{_heading(first, incident)}\n{details}" + (f"\n<{escaped(link)}|Incident>" if link else "")
     alike = [one.alert for one in same if _kind(one) == _kind(first)]
     when = f"{_urgency(first)}. " if first.alert.ends else ""
     return f"{_heading(first, incident)}\n{when}{details}\n{_links(alike, page_url)}".rstrip()
 
 
 def _heading(first: AlertUpdate, incident: JobIncident) -> str:
-    lead, alert = _shortened(wording.lead(incident), _LONGEST_SUMMARY), first.alert
+    lead, alert = shortened(wording.lead(incident), _LONGEST_SUMMARY), first.alert
     if incident.jobs_wait or (alert.severity is Severity.PAGE and not first.over):
         return f"{_MARKS[alert.severity]} *{lead}*"
     if incident.mitigated:
@@ -309,19 +315,19 @@ def _own_lines(same: Sequence[AlertUpdate]) -> list[str]:
 def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
     """Return the paragraph for alerts without an incident; with a ``longest`` of 0, only its first line."""
     first, alike = same[0], [one.alert for one in same]
-    alert, summary = first.alert, _shortened(summary_of(alike), _LONGEST_SUMMARY)
+    alert, summary = first.alert, shortened(summary_of(alike), _LONGEST_SUMMARY)
     if first.over:
         return f"{_DONE} Resolved: {summary}"
     line = f"{_MARKS[alert.severity] if alert.ends else _DONE} *{summary}*"
     remedy = alert.annotations.get("remedy", "")
     if first.was is not None:
         url = alert.annotations.get(ACTION_URL)
-        link = f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
+        link = f"\n<{escaped(url)}|{TAKE_ACTION}>" if url else ""
         why = "\n".join(wording.distinct([remedy, *(alert.brief if alert.severity is Severity.PAGE else ())]))
-        return f"{line}\n{_urgency(first)}. {_details(why, _LONGEST_DETAILS)}{link}".rstrip()
+        return f"{line}\n{_urgency(first)}. {fitted(why, _LONGEST_DETAILS)}{link}".rstrip()
     if not longest:
         return line
-    details = _details("\n".join(wording.distinct([remedy, *alert.brief, alert.step])), longest)
+    details = fitted("\n".join(wording.distinct([remedy, *alert.brief, alert.step])), longest)
     return f"{line}\n{_urgency(first)}. {details}\n{_links(alike, page_url)}".rstrip()
 
 
@@ -339,45 +345,9 @@ def _links(alike: Sequence[Alert], page_url: str) -> str:
     if on_page and on_page not in places.values():
         places["Status page"] = on_page
     code = alike[0].labels.get("code")
-    line = f"Runbook: `arc-monitor explain {_text(code)}`" if code and not page_url else ""
+    line = f"Runbook: `arc-monitor explain {escaped(code)}`" if code and not page_url else ""
     for word, url in places.items():
-        longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
-        if _size(longer) <= _LONGEST_LINKS:
+        longer = f"{line}{' · ' if line else ''}<{escaped(url)}|{word}>"
+        if size(longer) <= _LONGEST_LINKS:
             line = longer
     return line
-
-
-def _details(text: str, room: int) -> str:
-    """Return the text escaped and at most ``room`` bytes long. Sentences are shortened; a command is never cut."""
-    if _size(_text(text)) <= room:
-        return _text(text)
-    parts = _COMMAND.split(text)
-    kept = [""] * len(parts)
-    # Commands have odd indexes and get space first; long sentences get the space that short ones don't use.
-    for index in range(1, len(parts), 2):
-        if _size(_text(parts[index])) <= room:
-            kept[index] = _text(parts[index])
-            room -= _size(kept[index])
-    sentences = sorted(range(0, len(parts), 2), key=lambda index: len(parts[index]))
-    for done, index in enumerate(sentences):
-        kept[index] = _shortened(parts[index], room // (len(sentences) - done))
-        room -= _size(kept[index])
-    return "".join(kept)
-
-
-def _shortened(text: str, room: int) -> str:
-    """Return the text escaped and at most ``room`` bytes long, without its middle if necessary."""
-    shown, keep = _text(text), min(len(text), room) // 2
-    while _size(shown) > room:
-        shown = _text(f"{text[:keep]} ... {text[-keep:]}") if keep else ""
-        keep = keep * 9 // 10
-    return shown
-
-
-def _size(text: str) -> int:
-    return len(text.encode("utf-8", "replace"))
-
-
-def _text(text: str) -> str:
-    """Escape Slack's three special characters, so that untrusted text can't create mentions or links."""
-    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")

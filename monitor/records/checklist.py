@@ -5,20 +5,25 @@ from typing import NamedTuple
 
 from monitor.model.fleet import Mode, Order
 from monitor.model.member_name import MemberName, member_name
+from monitor.model.mute import Mute
 from monitor.model.records import Chore, JobIncident
 from monitor.model.shortfall import STANDBY_TOO_SMALL
 from monitor.model.signal import UnknownCause
 from monitor.model.status import Status, TakeoverOutcome
-from monitor.model.text import one_line, quoted
+from monitor.model.text import inline, one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
-from monitor.records.alert_names import LOUDNESS, finding_title, is_chore
+from monitor.records.alert_names import CODES, LOUDNESS, finding_title, is_chore
 from monitor.records.coverage import NOT_MONITORED, NOT_MONITORED_TITLE, REMEDIES, unmonitored_sentence
+from monitor.records.muting import can_be_muted, mute_of
 from monitor.records.paging import severity_of
 from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
 RERUNS_PAUSED = "RerunsPaused"
+MUTE_IGNORED = "MuteIgnored"
+_OWN_CODES = frozenset({DRIFT, NO_FAILOVER, NOT_COUNTED, NOT_MONITORED, RERUNS_PAUSED, SOURCE_LOST, STANDBY_TOO_SMALL})
+"""Codes of the items that no rule raises."""
 SOURCE_LOST_TITLE = "A job data source is unavailable"
 
 LOST_AFTER = 300.0
@@ -33,6 +38,7 @@ class _Item(NamedTuple):
     detail: str
     next_step: str
     since: float
+    muted: str = ""
 
 
 class Checklist:
@@ -60,9 +66,31 @@ class Checklist:
         by_code: dict[str, list[tuple[str, _Item]]] = {}
         for (code, subject), item in found.items():
             if code != SOURCE_LOST or status.at - item.since >= LOST_AFTER:
-                by_code.setdefault(code, []).append((subject.name, item))
+                by_code.setdefault(code, []).append((subject.name, _with_mute(item, mute_of(status, code, subject))))
         chores = (_chore(code, items) for code, items in by_code.items())
         return tuple(sorted(chores, key=lambda one: (-LOUDNESS.index(one.severity), is_chore(one.code), one.code)))
+
+
+def _with_mute(item: _Item, mute: Mute | None) -> _Item:
+    """Return a muted item as information, which is listed last and is not counted as something to do."""
+    if mute is None or item.severity is Severity.PAGE:
+        return item
+    return item._replace(severity=Severity.INFO, muted=mute.note)
+
+
+def _ignored_mutes(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+    """Yield the entries of ``notify.mute`` that can never apply, such as one with a mistyped code."""
+    for mute in status.fleet.mutes:
+        if mute.code not in CODES | _OWN_CODES:
+            detail = f"No finding or checklist item has the code {mute.code}."
+        elif not can_be_muted(mute.code):
+            detail = f"{mute.code} can't be muted, because it suppresses the alerts that follow from it."
+        elif mute.pool and mute.pool not in status.fleet.pools:
+            detail = f"No monitored pool is named {inline(mute.pool)}."
+        else:
+            continue
+        item = _Item("An entry of notify.mute has no effect", Severity.INFO, detail, "Correct or remove it.", status.at)
+        yield (MUTE_IGNORED, Subject(SubjectKind.OBSERVER, mute.code)), item
 
 
 def _still_untested(status: Status, subject: Subject, item: _Item) -> bool:
@@ -94,9 +122,9 @@ def _unknown(status: Status, code: str, subject: Subject) -> bool:
 def _chore(code: str, items: list[tuple[str, _Item]]) -> Chore:
     items.sort(key=lambda pair: (-LOUDNESS.index(pair[1].severity), pair[0]))
     first, since = items[0][1], min(item.since for _, item in items)
-    return Chore(
-        code, first.title, first.severity, tuple(name for name, _ in items), first.detail, first.next_step, since
-    )
+    subjects = tuple(name for name, _ in items)
+    muted = tuple((name, item.muted) for name, item in items if item.muted)
+    return Chore(code, first.title, first.severity, subjects, first.detail, first.next_step, since, muted)
 
 
 def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
@@ -113,6 +141,7 @@ def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple
         yield (SOURCE_LOST, subject), _Item(SOURCE_LOST_TITLE, Severity.TICKET, reason, step, status.at)
     yield from _without_findings(status, covered)
     yield from _paused_reruns(status)
+    yield from _ignored_mutes(status)
     for each in status.unmonitored:
         item = _Item(NOT_MONITORED_TITLE, Severity.INFO, unmonitored_sentence(each), REMEDIES[each.why], status.at)
         yield from (((NOT_MONITORED, Subject(SubjectKind.MEMBER, name)), item) for name in each.names)

@@ -111,7 +111,12 @@ def _for_people(subject: str) -> str:
 def chore_doc(chore: Chore) -> ChoreDoc:
     """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
     subjects = set(chore.subjects)
-    named = [_for_people(name) for name in chore.subjects if pool_of(name) not in subjects]
+    muted = dict(chore.muted)
+    named = [
+        _for_people(name) + (" (muted)" if name in muted else "")
+        for name in chore.subjects
+        if pool_of(name) not in subjects
+    ]
     return ChoreDoc(
         code=chore.code,
         severity=chore.severity,
@@ -122,6 +127,7 @@ def chore_doc(chore: Chore) -> ChoreDoc:
         next_step=chore.next_step,
         since=chore.since,
         runbook_url=_runbook(chore.code),
+        muted=muted,
     )
 
 

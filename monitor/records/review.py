@@ -43,7 +43,7 @@ async def review(
     def take(part: Part) -> None:
         marks.update((mark.id, mark) for mark in part.marks if mark.at >= start)
         for name in part.pools:
-            if samples := [sample for at, sample in part.rows(name).items() if at >= start]:
+            if samples := [sample for at, sample in part.rows(name).items() if start <= at <= now]:
                 totals[name] = sum(samples, totals.get(name, NO_SAMPLE))
 
     await archive.fold(DAYS, start, now, take)

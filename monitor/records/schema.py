@@ -60,6 +60,7 @@ class ChoreDoc(Struct, frozen=True):
     """One line of the checklist: all pools, clusters or members (``subjects``) with one kind of problem.
 
     ``summary`` is the title with the first subjects. ``detail`` and ``next_step`` are those of the first subject.
+    ``muted`` has the subjects whose ticket is muted, each with a sentence on the end and the reason.
     """
 
     code: str
@@ -71,6 +72,7 @@ class ChoreDoc(Struct, frozen=True):
     next_step: str
     since: float
     runbook_url: str
+    muted: dict[str, str] = {}
 
 
 class ApprovalDoc(Struct, frozen=True):

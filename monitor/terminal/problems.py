@@ -40,6 +40,8 @@ def checklist_lines(checklist: Sequence[ChoreDoc], most: int | None = None) -> I
     yield Line("Checklist" + (f" ({len(shown)} of {len(checklist)})" if shown != checklist else ""), style="bold")
     for chore in shown:
         yield Line(chore.summary, lead="- ", style=_STYLES.get(chore.severity, ""))
+        if most is None:
+            yield from (Line(note, indent=2) for note in dict.fromkeys(chore.muted.values()))
         if most is None and chore.next_step:
             words, command = words_and_command(chore.next_step)
             yield Line(words, indent=2)

@@ -22,7 +22,7 @@ _LINKED = 3
 _RERUN = "To have lost jobs re-run automatically, list their workflows in automation.rescue_lost_jobs."
 _EVENTS = "kubectl --context {context} -n {namespace} get events --sort-by=.lastTimestamp | tail -20"
 
-_REMEDIES = {
+REMEDIES = {
     LossCause.DRAINED: "Nodes were drained while jobs ran. To make autoscalers wait for jobs, annotate the runner pods "
     'with karpenter.sh/do-not-disrupt: "true" or cluster-autoscaler.kubernetes.io/safe-to-evict: "false".',
     LossCause.NODE_GONE: f"Nodes shut down or stopped responding, as spot nodes do. {_RERUN} Run other workflows on "
@@ -34,7 +34,7 @@ _REMEDIES = {
     LossCause.OUT_OF_DISK: "Jobs exceeded the runner pod's ephemeral storage limit. Raise it in the Helm values.",
 }
 
-_BECAUSE = {
+BECAUSE = {
     LossCause.DRAINED: "nodes were drained",
     LossCause.NODE_GONE: "nodes shut down or stopped responding",
     LossCause.EVICTED: "runner pods were evicted",
@@ -46,7 +46,7 @@ _BECAUSE = {
 def why_lost(losses: Sequence[RunnerLoss]) -> str:
     """Return the cause of some losses as a clause. With several causes, it has the number of each."""
     main, *others = _causes(losses)
-    return f"{_BECAUSE[main]} ({causes_text(by_cause(count_losses(losses)))})" if others else _BECAUSE[main]
+    return f"{BECAUSE[main]} ({causes_text(by_cause(count_losses(losses)))})" if others else BECAUSE[main]
 
 
 def _causes(losses: Sequence[RunnerLoss]) -> list[LossCause]:
@@ -79,7 +79,7 @@ def loss_hints(member: MemberView, losses: Sequence[RunnerLoss]) -> tuple[str, .
     rerun = LossCause.NODE_GONE not in causes and any(cause.taken_away for cause in causes)
     return (
         *(for_runners(dead) if dead else ()),
-        *(_REMEDIES[cause] for cause in causes),
+        *(REMEDIES[cause] for cause in causes),
         *([_RERUN] if rerun else []),
         _EVENTS,
     )
@@ -117,7 +117,7 @@ RUNNERS_LOST = Rule(
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     find=_runners_lost,
-    hints=(*_REMEDIES.values(), _EVENTS),
+    hints=(*REMEDIES.values(), _EVENTS),
     sources=("ARC#2695", "ARC#4148", "ARC#4155"),
     chore=True,
 )

@@ -29,16 +29,17 @@ export function checklistPreview(status) {
 
 function entry(status, item) {
   const [label, tone] = term(SEVERITY, item.severity);
-  const links = (names) => h("ul", { class: "chips" }, names.map((name) => h("li", {}, subjectLink(status, name))));
+  const links = (names) => h("ul", { class: "chips" }, names.map((name) => h("li", {}, subjectLink(status, name), Object.hasOwn(item.muted, name) ? quiet(" (muted)") : null)));
   const rest = item.subjects.slice(SUBJECTS_SHOWN);
   return h("li", { class: "row", "data-key": item.code }, sign(tone),
     h("div", { class: "row-text" },
       h("h3", { class: "row-title" }, capital(item.title), item.severity === "page" ? [" ", badge([label, tone])] : null),
       h("p", { class: "quiet" }, withCode(item.detail)),
+      [...new Set(Object.values(item.muted))].map((note) => h("p", {}, note)),
       item.next_step ? h("p", {}, withCommands(item.next_step)) : null,
       links(item.subjects.slice(0, SUBJECTS_SHOWN)),
       rest.length ? fold(`subjects/${item.code}`, `${rest.length} more`, () => links(rest)) : null),
-    h("p", { class: "row-aside" }, quiet("Found ", when(item.since)), external(item.runbook_url, "Runbook")));
+    h("p", { class: "row-aside" }, quiet("Found ", when(item.since)), quiet(item.code), external(item.runbook_url, "Runbook")));
 }
 
 /** A subject is a pool, a cluster, `pool@cluster`, or something without a page. */

@@ -34,7 +34,11 @@ STUCK_IN_JOB_A = {
     f"cycle_timestamp_seconds{{{JOB_B}}}": "0+60x30",
 }
 
+LOST = 'code="RunnersLost",kind="member",subject="linux@eu",severity="ticket"'
+LOST_IN_BOTH = {f'finding{{{own},{LOST},rank="chosen",reaction="alert"}}': UP for own in (A, B)}
+
 CASES = [
+    ("Finding", LOST_IN_BOTH | {f"finding_muted{{{B},{LOST}}}": UP}, 'installation="a"'),
     ("NoLeader", {f"leader{{{A}}}": "0x30", f"leader{{{B}}}": UP}, 'installation="a"'),
     ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "x"), None),
     ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "y"), 'job="a"'),

@@ -1,6 +1,8 @@
 """Play an ordinary day through the whole daemon, and report what its operators got."""
 
 import math
+import re
+import time
 from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
@@ -43,7 +45,7 @@ class Outcome:
     Attributes:
         wrong: pages and failovers, each with its time of day.
         untrue: the truth judge's findings, which include lost jobs that are not shown with their cause.
-        slack: the first line of each message, with its time of day.
+        slack: each message, including the digest that follows the day.
         lost: number of the ``jobs`` that lost their runner.
         hours: how many were played, without the skipped pauses.
     """
@@ -59,7 +61,7 @@ class Outcome:
 class DayRig(RigWithoutForecasts):
     """A day's installation, with Slack, PagerDuty and Alertmanager.
 
-    The clock never jumps. To skip a pause, the remaining events are moved forward.
+    The clock never jumps within the day. To skip a pause, the remaining events are moved forward.
     """
 
     def __init__(self, folder: Path, day: Day, look: Callable[["DayRig"], None] | None = None) -> None:
@@ -76,6 +78,7 @@ class DayRig(RigWithoutForecasts):
         document = dict(super().document())
         layout = _AUTOMATIC.get(self.day.setup)
         document["defaults"] = written_policy(layout) | {"mode": "auto"} if layout else {}
+        document["notify"]["slack"]["digest"] = time.strftime("%H:%M UTC", time.gmtime(START))
         # One cycle for each poll. By default there are three, which see the same readings.
         document["timing"] = {"cycle": "15s"}
         if self.day.setup is Setup.ONE_CLUSTER:
@@ -132,6 +135,12 @@ class DayRig(RigWithoutForecasts):
         """Write what ``Daemon.stop`` writes. That would also close the store, which is still needed."""
         await self.daemon._cycle.flush()
         await self.daemon._flush_job_log()
+
+    async def next_digest(self) -> None:
+        """Stop the daemon until the next digest is due, and let a new process send it."""
+        self.clock.advance(24 * HOUR - (self.clock.now() - START) % (24 * HOUR))
+        self.crash()
+        await self.run(self.settings.fleet.timing.poll)
 
     def happened(self, commands: int = 0) -> ActualEvents:
         """Return what has happened. The jobs of a repository without access are their author's problem."""
@@ -190,11 +199,18 @@ async def _outcome(rig: DayRig) -> Outcome:
     said, happened = await rig.reported(), rig.happened()
     keep(rig.day.name, said, happened)
     pages = [line(message) for message in said.messages if message.urgent]
+    untrue, hours = contradictions(said, happened), (rig.clock.now() - START) / HOUR
+    await rig.next_digest()
+    slack = [message.text for message in (await rig.reported()).messages if message.channel == SLACK]
+    lost = sum(job.lost for job in happened.attempts)
+    in_digests = sum(int(jobs) for text in slack for jobs in re.findall(r"^• (\d+) jobs? lost ", text, re.MULTILINE))
+    if in_digests != lost:
+        untrue.append(f"the digests have {in_digests} lost jobs for {lost}")
     return Outcome(
         wrong=sorted([*pages, *rig.failovers.values()]),
-        untrue=contradictions(said, happened),
-        slack=[line(message) for message in said.messages if message.channel == SLACK],
+        untrue=untrue,
+        slack=slack,
         jobs=len(happened.attempts),
-        lost=sum(job.lost for job in happened.attempts),
-        hours=(rig.clock.now() - START) / HOUR,
+        lost=lost,
+        hours=hours,
     )

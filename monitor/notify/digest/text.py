@@ -1,0 +1,179 @@
+"""Write the digest in Slack's mrkdwn: missed objectives, then one item for each cause, then the week's figures."""
+
+import math
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from monitor.assess.rules.losses import BECAUSE, REMEDIES, RUNNERS_LOST
+from monitor.model.losses import LossCause
+from monitor.model.member_name import MemberName
+from monitor.model.records import JobIncident
+from monitor.model.text import HOUR, count, inline, name_list, span
+from monitor.notify.digest.queue import Ticket
+from monitor.notify.slack_text import LONGEST, escaped, fitted, size
+from monitor.records.objective import WHOLE
+from monitor.records.schema import PoolReviewDoc, ReviewDoc
+
+_MOST_OBJECTIVES = 3
+_LONGEST_LINE = 400
+_MORE = "... and {} more. Run `arc-monitor status` and `arc-monitor report` for the rest."
+
+
+@dataclass(frozen=True, slots=True)
+class Week:
+    """The reports of a week and of the week before, and the change that would help most; empty if none would."""
+
+    review: ReviewDoc
+    before: ReviewDoc
+    advice: str
+
+
+class _Item(NamedTuple):
+    """One cause. ``jobs`` were delayed or lost by it; ``lasts`` is whether it is known to be still there."""
+
+    jobs: int
+    lasts: bool
+    what: str
+    step: str
+    link: str
+
+
+def digest_text(
+    day: ReviewDoc, tickets: Sequence[Ticket], incidents: Sequence[JobIncident], week: Week | None, page_url: str
+) -> str:
+    """Return the message, which fits into one post; empty if there is nothing new.
+
+    Args:
+        day: the report of the time since the last digest.
+        tickets: those that no digest has had.
+        incidents: those that affected jobs in that time, and did not page.
+        week: None except once a week.
+        page_url: address of the status page; empty if it is not configured.
+    """
+    page_url = page_url.rstrip("/")
+    by_code: dict[str, list[Ticket]] = defaultdict(list)
+    for ticket in tickets:
+        by_code[ticket.code].append(ticket)
+    items = list(_losses(day, by_code.get(RUNNERS_LOST.code, []), page_url))
+    if items:
+        by_code.pop(RUNNERS_LOST.code, None)  # the report has counted these jobs
+    codes = dict.fromkeys([*by_code, *(incident.cause.code for incident in incidents)])
+    items += [_cause(by_code[code], [own for own in incidents if own.cause.code == code], page_url) for code in codes]
+    items.sort(key=lambda item: (-item.jobs, not item.lasts, item.what))
+    missed, weekly = list(_missed_objectives(day)), list(_weekly(week)) if week else []
+    if not (items or missed or weekly):
+        return ""
+    lines = [f":clipboard: *Runner digest for the last {span(round(day.until - day.since, -1))}*", *missed]
+    room = LONGEST - size("\n".join([*lines, _MORE.format(len(items)), *weekly]))
+    for shown, item in enumerate(items):
+        paragraph = _paragraph(item)
+        room -= size(paragraph) + 1
+        if room < 0:
+            lines.append(_MORE.format(len(items) - shown))
+            break
+        lines.append(paragraph)
+    return "\n".join([*lines, *weekly])
+
+
+def late_jobs(pool: PoolReviewDoc) -> int:
+    """Return how many jobs of a pool missed its objective."""
+    return round(pool.objective.jobs * (100 - (pool.objective.achieved or 0.0)) / 100)
+
+
+def _line(text: str) -> str:
+    return fitted(inline(text), _LONGEST_LINE)
+
+
+def _paragraph(item: _Item) -> str:
+    link = f" <{escaped(item.link)}|Details>" if item.link.startswith("http") else ""
+    step = f"\n    {fitted(item.step, _LONGEST_LINE)}" if item.step else ""
+    return f"• {_line(item.what)}{link}{step}"
+
+
+def _missed_objectives(day: ReviewDoc) -> Iterator[str]:
+    missed = sorted((pool for pool in day.pools if pool.objective.met is False), key=late_jobs, reverse=True)
+    for pool in missed[:_MOST_OBJECTIVES]:
+        goal = pool.objective
+        yield _line(
+            f"*Objective missed:* {'about ' if goal.estimated else ''}{math.floor(goal.achieved or 0)}% of "
+            f"{count(goal.jobs, f'{pool.name} job')} started within {span(goal.within)} (objective {goal.percent:g}%)."
+        )
+    if others := missed[_MOST_OBJECTIVES:]:
+        yield _line(f"It was also missed by {name_list([pool.name for pool in others])}.")
+
+
+def _losses(day: ReviewDoc, tickets: Sequence[Ticket], page_url: str) -> Iterator[_Item]:
+    runbook = tickets[0].link if tickets else page_url and f"{page_url}/docs/runbooks/{RUNNERS_LOST.runbook}.md"
+    for cause in LossCause:
+        by_pool = Counter({pool.name: pool.runners_lost[cause] for pool in day.pools if cause in pool.runners_lost})
+        if jobs := by_pool.total():
+            runners = "its runner" if jobs == 1 else "their runners"
+            pools = name_list([name for name, _ in by_pool.most_common()])
+            what = f"{count(jobs, 'job')} lost {runners} because {BECAUSE[cause]} ({pools})."
+            yield _Item(jobs, lasts=False, what=what, step=REMEDIES[cause], link=runbook)
+
+
+def _cause(tickets: Sequence[Ticket], incidents: Sequence[JobIncident], page_url: str) -> _Item:
+    """Return the item for the tickets and incidents with one code; there is at least one of them."""
+    lasts = any(not ticket.ended for ticket in tickets) or any(not incident.closed for incident in incidents)
+    state = "Still open." if lasts else "It has ended."
+    first = min(tickets, key=lambda ticket: ticket.ended, default=None)
+    subjects = [ticket.subject for ticket in tickets]
+    if first and not incidents:
+        return _Item(0, lasts, f"{first.title}{_where(subjects)}. {state}", first.step, first.link)
+    worst = max(incidents, key=lambda incident: incident.impact.job_seconds)
+    delayed = sum(incident.impact.delayed for incident in incidents)
+    failed = sum(incident.impact.lost or 0 for incident in incidents)
+    longest = max(incident.impact.longest_wait for incident in incidents)
+    named = {MemberName.parse(subject).pool for subject in subjects}
+    subjects += [pool for incident in incidents for pool in incident.pools if pool not in named]
+    sentences = [
+        f"At least {count(delayed, 'job')} waited, for up to {span(longest)}." if delayed else "",
+        f"At least {count(failed, 'job')} failed." if failed else "",
+        f"{worst.cause.title or 'Cause unknown'}{_where(subjects)}.",
+        f"It happened {len(incidents)} times." if len(incidents) > 1 else "",
+        state,
+    ]
+    # A command that inspects the cluster shows nothing once the problem is gone.
+    step = worst.next_step or f"See what happened: `arc-monitor report {worst.id}`"
+    runbook = first.link if first else ""
+    link = f"{page_url}/incidents/{worst.id}" if page_url else runbook
+    return _Item(delayed + failed, lasts, " ".join(filter(None, sentences)), step, link)
+
+
+def _where(subjects: Iterable[str]) -> str:
+    names = sorted({" in ".join(filter(None, MemberName.parse(subject))) for subject in subjects if subject})
+    return f": {name_list(names)}" if names else ""
+
+
+def _weekly(week: Week) -> Iterator[str]:
+    figures, earlier = _figures(week.review), _figures(week.before)
+    if not figures:
+        return
+    yield "\n*The last 7 days*"
+    for name, figure in figures.items():
+        yield f"• {name}: {figure}" + (f" (the week before: {earlier[name]})" if name in earlier else "")
+    for name, review in (("these days", week.review), ("the week before", week.before)):
+        watched = HOUR * max((pool.watched_hours for pool in review.pools), default=0.0)
+        if 0 < watched < WHOLE * (review.until - review.since):
+            yield f"Data covers only {span(watched)} of {name}."
+    if week.advice:
+        yield _line(f"*What would help most:* {week.advice}")
+
+
+def _figures(review: ReviewDoc) -> dict[str, str]:
+    """Return the known figures of all pools together, by their titles."""
+    figures = {}
+    goals = [pool.objective for pool in review.pools if pool.objective.jobs]
+    if jobs := sum(goal.jobs for goal in goals):
+        about = "about " if any(goal.estimated for goal in goals) else ""
+        sample = " of the jobs seen" if any(goal.coverage < 100 * WHOLE for goal in goals) else ""
+        percent = 100 * (jobs - sum(map(late_jobs, review.pools))) // jobs  # rounded down: one late job is not 100%
+        figures |= {"Jobs": f"{about}{jobs:,}", "On time": f"{about}{percent}%{sample}"}
+    if review.regions:
+        figures["Runner hours"] = f"{sum(region.runner_hours for region in review.regions):,.1f}"
+    if costs := [region.cost for region in review.regions if region.cost is not None]:
+        figures["Cost of the pools with a price" if review.unpriced else "Cost"] = f"{sum(costs):,.2f}"
+    return figures

@@ -1,0 +1,216 @@
+"""What waits for the digest, when it is sent, and what it says."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from decimal import Decimal
+
+import pytest
+from support.samples.healthy import all_healthy
+
+from monitor.config.time_of_day import parse_time_of_day
+from monitor.model.errors import Transient
+from monitor.model.job_place import JobState
+from monitor.model.mute import Mute
+from monitor.model.records import (
+    Cause,
+    Impact,
+    IncidentState,
+    JobIncident,
+    PoolJobs,
+    Records,
+    Sample,
+    UnfinishedJob,
+    Usage,
+)
+from monitor.model.text import DAY, HOUR, MINUTE
+from monitor.model.verdict import Severity
+from monitor.notify.alert import Alert, AlertUpdate
+from monitor.notify.digest.sender import Digest, last_due
+from monitor.records.archive import Archive
+
+pytestmark = pytest.mark.anyio
+
+TUESDAY = datetime(2027, 1, 12, 10, tzinfo=UTC).timestamp()
+DUE = TUESDAY + 23 * HOUR
+HEALTHY = all_healthy(TUESDAY)
+
+
+class Channel:
+    """A digest with its store and its Slack channel."""
+
+    def __init__(self):
+        self.parts, self.posted, self.writes, self.slack_down = {}, [], 0, False
+        self.digest = self.replica()
+
+    def replica(self):
+        return Digest(parse_time_of_day("09:00 UTC"), self, self, "https://monitor.example")
+
+    async def archived(self, key):
+        return self.parts.get(key)
+
+    async def archive(self, key, data):
+        self.parts[key], self.writes = data, self.writes + 1
+
+    async def post(self, text):
+        if self.slack_down:
+            raise Transient("refused")
+        self.posted.append(text)
+
+    async def cycle(self, at, *updates, replica=None, **status):
+        digest = replica or self.digest
+        sent = await digest.hold(updates, replace(HEALTHY, at=at, **status))
+        await digest.settle()
+        return sent
+
+    async def ran(self, at, pool="linux", **figures):
+        await Archive(self).add(at, at + 300, {pool: Sample(seconds=300, **figures)})
+
+
+def ticket(pool="linux", code="RunnersIdle", incident="", **labels):
+    own = {"alertname": f"ArcMonitor{code}", "code": code, "pool": pool, "severity": Severity.TICKET} | labels
+    annotations = {"summary": code, "runbook_url": "https://monitor.example/runbook"}
+    return AlertUpdate(Alert(own, annotations, TUESDAY, title=code, step="Run `fix it`", incident=incident), TUESDAY)
+
+
+def with_waiting_jobs():
+    incident = JobIncident(
+        "i-1", IncidentState.ONGOING, TUESDAY, TUESDAY + HOUR, TUESDAY, ("linux",), ("linux",), ("eu-west",),
+        Cause("RunnersPending", "Runners aren't starting"), Impact(delayed=131, longest_wait=13 * MINUTE),
+    )  # fmt: skip
+    waiting = (UnfinishedJob("linux@eu-west", JobState.QUEUED, TUESDAY),)
+    return Records((incident,), jobs={"linux": PoolJobs("slow", waiting)})
+
+
+@pytest.mark.parametrize(
+    ("labels", "at_once"),
+    [
+        ({}, False),
+        ({"severity": Severity.PAGE}, True),
+        ({"alertname": "ArcMonitorSwitchProposed"}, True),
+        ({"switch": "s-1"}, True),
+        ({"alertname": "ArcMonitorSwitchIncomplete", "kind": "failover"}, True),
+        ({"alertname": "ArcMonitorSwitchIncomplete", "kind": "drill"}, False),
+    ],
+)
+async def test_pages_failovers_and_approvals_are_sent_at_once_and_resolved_after_a_restart(labels, at_once):
+    channel, update = Channel(), ticket(**labels)
+    assert bool(await channel.cycle(TUESDAY, update)) is at_once
+    channel.digest = channel.replica()
+    assert bool(await channel.cycle(TUESDAY + HOUR, replace(update, over=True, again=True))) is at_once
+    await channel.cycle(DUE)
+    assert bool(channel.posted) is not at_once
+
+
+async def test_ticket_is_sent_once_its_jobs_have_waited_for_30_minutes():
+    channel, records = Channel(), with_waiting_jobs()
+    assert not await channel.cycle(TUESDAY + 29 * MINUTE, ticket(incident="i-1"), records=records)
+    assert len(await channel.cycle(TUESDAY + 30 * MINUTE, records=records)) == 1
+    assert not await channel.cycle(TUESDAY + 31 * MINUTE, records=records)
+
+
+async def test_held_ticket_that_becomes_a_page_is_sent_as_a_new_message():
+    channel = Channel()
+    await channel.cycle(TUESDAY, ticket())
+    [sent] = await channel.cycle(TUESDAY + 5, replace(ticket(severity=Severity.PAGE), again=True, was=Severity.TICKET))
+    assert (sent.alert.severity, sent.again, sent.was) == (Severity.PAGE, False, None)
+
+
+async def test_without_a_leader_tickets_are_not_held():
+    assert await Channel().cycle(TUESDAY, ticket(), leader=False)
+
+
+async def test_lasting_ticket_is_in_one_digest_across_restarts_and_a_slack_outage():
+    channel = Channel()
+    await channel.cycle(TUESDAY, ticket())
+    await channel.cycle(TUESDAY + HOUR, ticket())
+    assert channel.writes == 1
+    channel.digest, channel.slack_down = channel.replica(), True
+    await channel.cycle(DUE)
+    assert channel.digest.delivery.pending == 1
+    channel.slack_down = False
+    for at in (DUE + MINUTE, DUE + HOUR, DUE + DAY, DUE + 2 * DAY, DUE + 3 * DAY):
+        await channel.cycle(at, ticket())
+        channel.digest = channel.replica()
+    [text] = channel.posted
+    assert "RunnersIdle: linux. Still open." in text
+
+
+@pytest.mark.parametrize("leader_stops_at", [DUE - MINUTE, DUE + MINUTE])
+async def test_change_of_leader_neither_loses_nor_repeats_the_digest(leader_stops_at):
+    channel = Channel()
+    follower = channel.replica()
+    for at, update in ((TUESDAY, ticket()), (leader_stops_at, replace(ticket(), over=True))):
+        await channel.cycle(at, update)
+        await channel.cycle(at, update, replica=follower, leader=False, follows=True)
+    await channel.cycle(DUE + 2 * MINUTE, replica=follower, leader=False, follows=True)
+    for at in (DUE + 3 * MINUTE, DUE + DAY):
+        await channel.cycle(at, replica=follower)
+    [text] = channel.posted
+    assert "RunnersIdle: linux. It has ended." in text
+
+
+async def test_digest_has_the_missed_objective_and_then_the_worst_cause_first():
+    channel = Channel()
+    await channel.cycle(TUESDAY, ticket())
+    await channel.ran(TUESDAY, waits=(412,), on_time=264, lost=(0, 0, 10))
+    await channel.ran(DUE, lost=(0, 0, 1))
+    await channel.cycle(DUE + 10 * MINUTE, records=with_waiting_jobs())
+    await channel.cycle(DUE + DAY)
+    today, tomorrow = ([line.split(" <")[0] for line in text.splitlines() if line[0] != " "] for text in channel.posted)
+    assert today == [
+        ":clipboard: *Runner digest for the last 23h*",
+        "*Objective missed:* 64% of 412 linux jobs started within 5m (objective 95%).",
+        "• At least 131 jobs waited, for up to 13m. Runners aren't starting: linux. Still open.",
+        "• 10 jobs lost their runners because nodes were drained (linux).",
+        "• RunnersIdle: linux. Still open.",
+    ]
+    assert tomorrow[1:] == ["• 1 job lost its runner because nodes were drained (linux)."]
+
+
+async def test_muted_losses_are_no_reason_for_a_digest():
+    channel = Channel()
+    await channel.cycle(TUESDAY)
+    await channel.ran(TUESDAY, lost=(3,))
+    await channel.cycle(DUE, fleet=replace(HEALTHY.fleet, mutes=(Mute("RunnersLost", "spot nodes", "linux"),)))
+    assert channel.posted == []
+
+
+async def test_monday_has_the_week_beside_the_week_before():
+    channel, linux = Channel(), next(iter(HEALTHY.fleet.pools.values()))
+    priced = replace(linux, name="linux", policy=replace(linux.policy, runner_hour_price=Decimal("0.5")))
+    await channel.ran(TUESDAY - 7 * DAY, waits=(100,), on_time=100, usage=(Usage("eu", 10 * HOUR, 0),))
+    await channel.ran(TUESDAY, waits=(1000,), on_time=999, usage=(Usage("eu", 30 * HOUR, 0),))
+    for day in range(7):
+        await channel.cycle(DUE + day * DAY, fleet=replace(HEALTHY.fleet, pools={"linux": priced}))
+        assert len(channel.posted) == (day >= 5)
+    assert channel.posted[0].splitlines()[3:8] == [
+        "• Jobs: 1,000 (the week before: 100)",
+        "• On time: 99% (the week before: 100%)",
+        "• Runner hours: 30.0 (the week before: 10.0)",
+        "• Cost: 15.00 (the week before: 5.00)",
+        "Data covers only 5m of these days.",
+    ]
+
+
+async def test_digest_of_200_pools_fits_one_message_and_mentions_no_one():
+    channel, pools = Channel(), [f"<!channel>-{'ü' * 50}-{number}" for number in range(200)]
+    await channel.cycle(TUESDAY, *(ticket(pool, f"Code{number % 40}") for number, pool in enumerate(pools)))
+    await Archive(channel).add(TUESDAY, TUESDAY + 300, dict.fromkeys(pools, Sample(300, (9,), lost=(1,))))
+    await channel.cycle(DUE + 5 * DAY)
+    [text] = channel.posted
+    assert len(text.encode()) <= 4000
+    assert "<!channel>" not in text
+    assert all(part in text for part in ("200 jobs lost", "more. Run", "The last 7 days"))
+
+
+@pytest.mark.parametrize("first_day", ["2027-03-27", "2027-10-30"])
+def test_digest_is_due_once_a_day_when_the_clocks_change(first_day):
+    start = datetime.fromisoformat(f"{first_day}T12:00Z").timestamp()
+    at = parse_time_of_day("02:30 Europe/Berlin")
+    assert len({last_due(at, start + minutes * MINUTE).timestamp() for minutes in range(0, 48 * 60, 10)}) == 3
+
+
+@pytest.mark.parametrize("text", ["09:00", "25:00 UTC", "9am UTC", "09:00 Mars/Base", "09:00 Europe", "09:00 /etc/x"])
+def test_bad_time_of_day_is_refused(text):
+    with pytest.raises(ValueError, match="time zone"):
+        parse_time_of_day(text)
