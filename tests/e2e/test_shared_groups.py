@@ -8,9 +8,7 @@ from support.e2e.gate_rigs import SharedRig
 from support.e2e.operator import ask, landed, lists
 from support.e2e.rig import AWAY, HOME, ONE_STEP, SETTLED, Rig
 
-from monitor.model.flow import FlowState
 from monitor.model.request import Verb
-from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, DecisionKind, GateState
 from monitor.status.headline import headline
 
@@ -45,14 +43,9 @@ async def test_queued_jobs_with_a_blocked_failover_are_urgent(tmp_path: Path) ->
     assert rig.status is not None
     assert BUILDS in rig.status.takeovers["linux"].sentence
     rig.world.faults.start("region_dark", cluster=HOME)
-    headlines: list[tuple[bool, str]] = []
-
-    def watch(status: Status) -> None:
-        waits = status.assessment.flows[f"linux@{HOME}"].state is FlowState.STOPPED
-        headlines.append((waits, headline(status).attention))
-
-    await rig.run(600.0, lambda status: len(status.decisions["linux"].blocks) == 1, watch=watch)
-    assert {attention for waits, attention in headlines if waits} == {"now"}
+    await rig.run(600.0, lambda status: len(status.decisions["linux"].blocks) == 1)
+    status = await rig.run(30.0)
+    assert (headline(status).attention, status.records.incidents[-1].paged_for) == ("now", "outage")
 
 
 class Unnamed(SharedRig):

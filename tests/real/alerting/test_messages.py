@@ -84,7 +84,7 @@ async def conflict(stage: TranscriptRig) -> None:
     stage.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
     await stage.run(4.0)
     stage.clear()
-    await stage.run(8.0)
+    await stage.run(12.0)
 
 
 async def github_incident(stage: TranscriptRig) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from support import samples
 from support.alerting import servers
+from support.alerting.inbox import inbox
 from support.alerting.receivers import Sender, without_grouping_delay
 from support.clock import FakeClock
 from support.paths import ROOT
@@ -89,9 +90,30 @@ async def test_incident_replaces_the_alerts_that_rules_fire(tmp_path: Path) -> N
         await sender.close()
 
 
+ONE_INCIDENT = {
+    "MemberFailed": {"pool": "linux", "cluster": "eu-west"},
+    "RegionFailed": {"cluster": "us-east"},
+    "SameFaultEverywhere": {"pool": "gpu"},
+    "JobsStranded": {"pool": "linux", "cluster": "eu-west"},
+    "SwitchIncomplete": {"pool": "linux"},
+    "UrgentIncident": {"incident": "i-1"},
+}
+
+
+@pytest.mark.parametrize(("pushed", "pages"), [([], 1), (["i-1"], 1), (["i-1", "i-2"], 2)])
+async def test_example_routing_makes_one_page_of_each_incident(tmp_path: Path, pushed: list[str], pages: int) -> None:
+    alerts = [*(("Incident", {"incident": name}) for name in pushed), *ONE_INCIDENT.items()]
+    with inbox() as box, servers.alertmanager(tmp_path, EXAMPLE.replace("https://hooks.example.com", box.url)) as peer:
+        for name, labels in alerts:
+            await scraped(peer.url, {"alertname": f"ArcMonitor{name}", "severity": "page", **labels})
+        groups = f"{peer.url}/api/v2/alerts/groups?receiver=on-call"
+        servers.until(lambda: sum(len(one["alerts"]) for one in servers.get(groups)) == len(alerts), "all are routed")
+        assert len(servers.get(f"{groups}&inhibited=false")) == pages
+
+
 async def scraped(url: str, labels: dict[str, str]) -> None:
     """Send the same alert as Prometheus would: with the labels that the rule's ``max by`` leaves."""
-    by = {"alertname", "code", "kind", "subject", "pool", "cluster", "severity", "reaction"}
+    by = {"alertname", "code", "kind", "subject", "pool", "cluster", "severity", "reaction", "incident"}
     http = HttpClient(url, timeout=5.0)
     try:
         body = [{"labels": {name: value for name, value in labels.items() if name in by}}]
