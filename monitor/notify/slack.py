@@ -91,9 +91,10 @@ class Slack:
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
         """Send the updates as the bot; use the webhook if there is no bot or Slack refuses it."""
+        told = {_gist(one) for one in begun.values() if one.record and one.alert.ends}
         begun = up_to_date(begun, updates)
         known = frozenset(group_of(one.alert.key) for one in begun.values())
-        text = message(news(updates, begun), self._page_url, known)
+        text = message([one for one in news(updates, begun) if not _repeats(one, told)], self._page_url, known)
         if self._access.bot is not None:
             try:
                 await self._post_as_bot(self._access.bot, updates, begun, text)
@@ -234,6 +235,21 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
         elif LOUDNESS.index(others[0].severity) < LOUDNESS.index(before):
             to_send.append(AlertUpdate(others[0], ends[0].at, again=True, was=before, record=ends[0].record))
     return sorted(to_send, key=lambda one: (one.over, one.alert.ends, urgency(one.alert)))
+
+
+def _gist(update: AlertUpdate) -> object:
+    """Return what a reader takes from a message about an incident: its pools, cause, urgency and next step."""
+    alert, incident = update.alert, update.record
+    if incident is None:
+        return None
+    cause = incident.cause.code, incident.cause.detail
+    return incident.id, incident.paged_at, incident.pools, cause, alert.severity, wording.next_step(alert, incident)
+
+
+def _repeats(update: AlertUpdate, told: Collection[object]) -> bool:
+    """Return whether an alert would only page again with what the channel already knows of its incident."""
+    alert = update.alert
+    return alert.restates and alert.severity is Severity.PAGE and not update.over and _gist(update) in told
 
 
 def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:

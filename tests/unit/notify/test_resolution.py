@@ -114,6 +114,13 @@ async def test_page_names_its_row_and_is_resolved_only_after_its_recovery(receiv
         assert "Paged because an outage affects jobs" in str(peer.received[0])
 
 
+async def test_page_is_not_repeated_when_the_alert_of_its_cause_follows(receivers):
+    late = queue(3, 600.0)
+    unconfirmed = with_verdict(failing(), health=Health.HEALTHY), late
+    cycles = with_incident({0: unconfirmed, 20: unconfirmed, 40: (failing(), late), 45: (failing(), late)})
+    assert await receivers.read(cycles) == {20: "Needs attention now"}
+
+
 async def test_ticket_that_joins_a_page_does_not_page_beside_it_or_while_it_lingers(receivers):
     finding = replace(samples.blind().assessment.observer.finding, severity=Severity.TICKET)
     blind, outage = (
