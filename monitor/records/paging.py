@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.model.fleet import Policy
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.member_name import MemberName
 from monitor.model.records import JobIncident
 from monitor.model.service import Service
@@ -163,11 +164,22 @@ def _severe_findings(status: Status, harm: Harm) -> Iterator[Finding]:
 
 def _outages(status: Status, harm: Harm) -> Iterator[Finding]:
     """Yield the confirmed problems that stop a pool's jobs, make them fail, or hide them."""
+    verdicts = verdicts_of(status, harm.pool, harm.pool.members)
+    # A problem of several clusters may be confirmed in one of them before it is for the whole pool.
+    lasting = [
+        one.finding
+        for one in verdicts
+        if one.health is not Health.HEALTHY and status.at - one.seen_since >= RESTART_TAKES
+    ]
     for finding in _severe_findings(status, harm):
-        health, flow = _confirmed_health(finding, status), status.assessment.flows.get(finding.subject.name)
+        health, flow = (
+            _confirmed_health(finding, status),
+            status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW),
+        )
+        confirmed = health is not Health.HEALTHY or finding in lasting
         # A lesser problem beside the cause, such as an upgrade during a burst, holds up no job.
         matters = finding == harm.finding or health is Health.FAILED or not finding.impact
-        if matters and health is not Health.HEALTHY and finding.code != ALL_BUSY and not (flow and flow.at_quota):
+        if confirmed and matters and finding.code != ALL_BUSY and not flow.at_quota:
             yield finding
 
 

@@ -6,6 +6,7 @@ import pytest
 from support import samples
 from support.records.situations import (
     HEALTHY,
+    MEMBER,
     NOW,
     POOL,
     Timeline,
@@ -41,6 +42,11 @@ def kept_closed(kind=SwitchKind.FAILOVER):
     return deciding(with_state(HEALTHY, fences=(fence,)), source=(), unused="west-1")
 
 
+def shared_problem(seen_for):
+    finding = replace(failing().assessment.member(MEMBER).finding, subject=Subject(SubjectKind.POOL, POOL))
+    return with_verdict(DEGRADED, findings=(finding,), seen_since=NOW - seen_for)
+
+
 def abandoned(kind=SwitchKind.FAILOVER, ago=60.0):
     end = SwitchEnd("s-1", kind, Outcome.ABANDONED, (POOL,), NOW - ago, 9.0)
     return replace(HEALTHY, ends=SwitchTotals((end,), {POOL: end}))
@@ -56,6 +62,7 @@ PAGES = {
     "observe mode": (deciding(DEGRADED, BlockCode.NOT_CONFIRMED, BlockCode.MODE_OBSERVE), queue(), "outage", 20),
     "jobs fail without a queue": (failing(code=JOBS_FAIL), queue(0), "outage", 20),
     "cluster and GitHub are down": (failing(samples.github_down(), **DOWN), queue(), "outage", 20),
+    "problem of the pool, confirmed in one cluster": (shared_problem(90.0), queue(), "outage", 20),
     "three late jobs": (HEALTHY, queue(3, 541.0), "late", 20),
     "full beside a fenced cluster": (kept_closed(), FULL, "kept-closed", 20),
     "slow beside a fenced cluster": (kept_closed(), queue(), "blocked", 120),
@@ -72,6 +79,7 @@ TICKETS = {
     "failover is about to start": (deciding(DEGRADED, BlockCode.NOT_CONFIRMED), queue()),
     "failover is running": (replace(failing(), running=samples.switching().running), queue()),
     "GitHub is down": (failing(samples.github_down()), queue(30, 1000.0)),
+    "problem of the pool that may be a restart": (shared_problem(89.0 - 120.0), queue()),
     "two late jobs": (HEALTHY, queue(2, 1000.0)),
     "three jobs that are not late yet": (HEALTHY, queue(3, 540.0 - 120.0)),
     "late behind maxRunners": (failing(**BUSY, severity=Severity.TICKET), FULL),
