@@ -12,7 +12,7 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -20,6 +20,7 @@ from benchmarks.processes import end, worker
 from benchmarks.resources import cpu_seconds, machine_cpu_seconds, resident_mebibytes
 from benchmarks.tables import middle, show
 from benchmarks.working_fleet import POOLS
+from monitor.model.coverage import MOST_DISCOVERED
 from monitor.status.schema import PollDoc, StatusDocument, decode
 from monitor.system.open_files import allow_many
 
@@ -101,6 +102,8 @@ async def run(
     daemons = {"": (_CHECKOUT, timing)}
     if baseline:
         daemons["baseline: "] = baseline, timing
+    if discovery and clusters * POOLS // 2 > MOST_DISCOVERED:
+        raise SystemExit(f"discovery adds at most {MOST_DISCOVERED} pools; use fewer --clusters")
     if discovery:
         daemons["discovery: "] = _CHECKOUT, timing | {"pools": {}}
     # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs.
@@ -135,10 +138,8 @@ async def _measure(
             config = Path(name) / "config.yaml"
             config.write_text(json.dumps(json.loads(config.read_text()) | sections))
             async with _daemon(checkout, Path(name)) as daemon:
-                await _shown(page, daemon)
+                await _shown(page, daemon, clusters * POOLS // 2)
                 await asyncio.sleep(warm_up)
-                if (pools := len((await _status(page)).pools)) < clusters * POOLS // 2:
-                    raise RuntimeError(f"the daemon monitors only {pools} pools; use fewer clusters")
                 hangs = 0.0
                 for share in ORDER:
                     if share != hangs:
@@ -161,16 +162,14 @@ async def _daemon(checkout: Path, folder: Path) -> AsyncIterator[asyncio.subproc
             await end(process)
 
 
-async def _shown(page: int, daemon: asyncio.subprocess.Process) -> None:
-    """Wait until the first cycle has ended."""
+async def _shown(page: int, daemon: asyncio.subprocess.Process, pools: int) -> None:
+    """Wait until the daemon monitors this many pools."""
     async with asyncio.timeout(_WORST):
         while daemon.returncode is None:
-            try:
-                await _status(page)
-            except OSError:
-                await asyncio.sleep(1.0)
-            else:
-                return
+            with suppress(OSError):
+                if len((await _status(page)).pools) >= pools:
+                    return
+            await asyncio.sleep(1.0)
     raise RuntimeError(f"the daemon ended with status {daemon.returncode}")
 
 

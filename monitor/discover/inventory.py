@@ -18,8 +18,9 @@ from monitor.discover.grouping import (
     session_rank,
 )
 from monitor.model.coverage import MOST_DISCOVERED, Installation, Omission, Unmonitored
+from monitor.model.fleet import Member
 from monitor.model.github import folded
-from monitor.model.kubernetes import ClusterObservation, ScaleSet
+from monitor.model.kubernetes import ClusterObservation
 from monitor.model.member_name import member_name
 from monitor.model.settings import Settings
 
@@ -31,12 +32,9 @@ def updated(known: Inventory, settings: Settings, clusters: Mapping[str, Cluster
     """Return the inventory after the newest polls. ``settings`` are those of the file."""
     before = {scale_set.key: scale_set for scale_set in known}
     installed: dict[tuple[str, ...], tuple[Installation, Rank]] = {}
-    for name in settings.clusters.keys() & clusters.keys():
-        for scale_set in _outside_pools(clusters[name], settings):
-            new = installation(name, scale_set)
-            old = before.get(new.key, new)
-            rank = session_rank(clusters[name], scale_set)
-            installed[new.key] = replace(new, pool=old.pool, pool_label=old.pool_label), rank
+    for new, rank in _outside_pools(clusters, settings):
+        old = before.get(new.key, new)
+        installed[new.key] = replace(new, pool=old.pool, pool_label=old.pool_label), rank
     removed: list[Installation] = []
     members = {scale_set.identity: scale_set for scale_set in reversed(known)}
     for old in (old for key, old in before.items() if key not in installed):
@@ -65,12 +63,20 @@ def lists_all(seen: ClusterObservation | None) -> bool:
     return all(gap.not_installed for gap in gaps) if gaps else seen.scale_sets is not None
 
 
-def _outside_pools(seen: ClusterObservation, settings: Settings) -> list[ScaleSet]:
-    """Return a cluster's scale sets that no configured member stands for."""
-    matches = match(seen, settings.fleet.members_of(seen.cluster)).values()
-    # A member whose scale set is in another runner group reports that itself.
-    configured = {scale_set for matched in matches for scale_set in matched.scale_sets or matched.elsewhere}
-    return [scale_set for scale_set in seen.scale_sets or () if not scale_set.deleting and scale_set not in configured]
+def _outside_pools(
+    clusters: Mapping[str, ClusterObservation], settings: Settings
+) -> Iterator[tuple[Installation, Rank]]:
+    """Yield the scale sets that no configured member stands for."""
+    members: dict[str, list[Member]] = defaultdict(list)
+    for member in settings.fleet.members:
+        members[member.cluster].append(member)
+    for name, seen in clusters.items():
+        matches = match(seen, members[name]).values()
+        # A member whose scale set is in another runner group reports that itself.
+        configured = {scale_set for matched in matches for scale_set in matched.scale_sets or matched.elsewhere}
+        for scale_set in seen.scale_sets or ():
+            if not scale_set.deleting and scale_set not in configured:
+                yield installation(name, scale_set), session_rank(seen, scale_set)
 
 
 def unlisted(scale_sets: Iterable[Installation], settings: Settings) -> list[Installation]:

@@ -118,6 +118,7 @@ def config_text(
         *_clusters(clusters),
         *_skipped(skipped or {}),
         "",
+        "# For costs in reports, set a pool's runner_hour_price: the monthly bill for its nodes / its runner hours.",
         "pools:",
         *(line for pool in pools for line in _pool(pool, name_connection=len(connections) > 1)),
         "",

@@ -4,7 +4,7 @@ It is kept in the user's state folder beside the store, where ``status`` and ``r
 """
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -99,7 +99,7 @@ async def _connection(found: Discovery, wanted: Wanted, clock: Clock, seams: Sea
     return {name: {"url": url, "token_file": wanted.token_file, "sentinel_repositories": sentinels}}
 
 
-def _only_url_on_github_com(urls: Sequence[str]) -> str:
+def _only_url_on_github_com(urls: list[str]) -> str:
     """Return the URL for a token that came without one. Whoever can create a scale set must not choose its host."""
     if len(urls) == 1 and urls[0].startswith("https://github.com/"):
         return urls[0]

@@ -293,7 +293,7 @@ def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) ->
     active = _open_in(pool) if any(member.differs for member in pool.members) else _cell(name_list(row.active) or "?")
     standby = _word(row.standby)
     if not pool.can_fail_over:
-        active, standby = _cell(pool.members[0].cluster), Text("-")
+        active, standby = _cell(name_list(row.active or [member.cluster for member in pool.members])), Text("-")
     return (
         _cell(pool.name),
         _word(row.state),

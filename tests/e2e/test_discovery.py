@@ -167,7 +167,8 @@ async def test_healthy_discovered_pool_is_not_cut_off_by_a_failover(tmp_path):
 
 async def test_commands_write_nothing_for_a_discovered_pool(tmp_path):
     rig = TwoRegions(tmp_path, changes={"pools": {}, "defaults": {"mode": "auto", "rescue": "auto"}})
-    await rig.run(SETTLED)
+    (pool,) = decode(packed(await rig.run(SETTLED))).pools
+    assert "only monitored" in pool.outlook.sentence
     rig.world.faults.during("runners_pending", 0, 30 * MINUTE, cluster=HOME)
     await rig.run(6 * MINUTE)
     for verb, target, more in [

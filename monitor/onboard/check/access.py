@@ -17,7 +17,6 @@ from monitor.model.urls import Scope, gh
 from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
 from monitor.onboard.check.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
-from monitor.records.alert_names import LOCAL_PAGE
 
 SKEW = 30.0
 """Difference between two clocks, in seconds, above which their times can't be compared."""
@@ -452,7 +451,7 @@ def _links(settings: Settings) -> Iterator[Row]:
     notify = settings.notify
     notifies = settings.alertmanager.urls or notify.slack or notify.pagerduty or notify.webhook
     if notifies and not settings.alertmanager.page_url:
-        text = f"notifications link to runbooks at {LOCAL_PAGE}, which their readers probably can't open"
+        text = "notifications can't link to incidents and runbooks, because the status page's URL is unknown"
         yield _AREA.warned("links", text, "set alertmanager.page_url to the status page's external URL")
 
 

@@ -295,7 +295,7 @@ def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
             until(lambda: "linux@this-cluster" in page("/api/v1/status"), "the first pool is monitored", WAITS)
             here.install("later")
             until(lambda: "later@this-cluster" in page("/api/v1/status"), "the new pool is monitored", WAITS)
-            here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "later"})
+            here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "later", "seconds": 10})
             until(lambda: '"pool":"later"' in page("/api/v1/jobs"), "its job is in the job log", WAITS)
         finally:
             forwarding.terminate()
