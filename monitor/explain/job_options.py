@@ -7,11 +7,11 @@ from enum import Enum, auto
 from monitor.assess.diagnosis import cause_of_queue
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
-from monitor.assess.rule import DELETE_DEAD, REMOVE_IDLE, delete_dead
+from monitor.assess.rule import DELETE_DEAD, REMOVE_IDLE, delete_dead, filled
 from monitor.assess.rules.capacity import ALL_BUSY
-from monitor.assess.rules.jobs import UNEXPLAINED
+from monitor.assess.rules.jobs import GAP_HINTS, UNEXPLAINED
 from monitor.assess.rules.listener_exits import LISTENER_CRASH_LOOP
-from monitor.assess.rules.runners import RUNNERS_PENDING, SLOTS_LOST
+from monitor.assess.rules.runners import RUNNERS_OFFLINE, RUNNERS_PENDING, SLOTS_LOST
 from monitor.assess.runner_causes import cause, controller_cause, main_trouble, short_cause
 from monitor.assess.stranding import Alternative, Holding
 from monitor.explain.job_routing import Refusal, refusal
@@ -31,6 +31,7 @@ from monitor.model.kubernetes import (
     ScaleSet,
 )
 from monitor.model.losses import DEAD_RUNNER
+from monitor.model.pipeline import UNKNOWN_PIPELINE, Step
 from monitor.model.text import count, is_command, quoted
 from monitor.model.verdict import Assessment, Health
 
@@ -39,6 +40,9 @@ _STARTING = frozenset({"", CREATING})
 
 _ABOUT_PODS = frozenset({RUNNERS_PENDING.code, SLOTS_LOST.code})
 """Findings that are told by the pods' own reason, which is newer and has no counts of other people's jobs."""
+
+ABOUT_GAP = _ABOUT_PODS | {RUNNERS_OFFLINE.code, UNEXPLAINED.code}
+"""Findings that name a step of the pipeline, rather than a cause."""
 
 RAN_RECENTLY = 3600.0
 """A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
@@ -87,8 +91,13 @@ class Prospect:
     def option(self) -> Option:
         """The scale set as a row of the answer."""
         scale_set, refused = self.installed.scale_set, self.refusal.text if self.refusal else ""
-        trouble = "" if refused or self.condition is Condition.STARTING else self.cause
-        return Option(self.installed.cluster, scale_set.scale_set_name, group_of(scale_set), refused, trouble)
+        option = Option(self.installed.cluster, scale_set.scale_set_name, group_of(scale_set), refused)
+        if refused:
+            return option
+        pipeline = self.installed.pipeline
+        trouble = "" if self.condition is Condition.STARTING else self.cause
+        trouble = trouble or (pipeline.gap.cause if pipeline.gap else pipeline.node_sentence.rstrip("."))
+        return replace(option, trouble=trouble, counts="" if pipeline.requested is None else pipeline.line)
 
 
 def prospects(
@@ -109,7 +118,15 @@ def prospects(
 
 def _diagnosed(prospect: Prospect) -> Prospect:
     """Return a prospect with the cause that the rules name. Its own is from the counts, before any rule applies."""
-    fault = prospect.installed.fault
+    fault, gap = prospect.installed.fault, prospect.installed.pipeline.gap
+    condition = prospect.condition if prospect.condition in {Condition.SHORT, Condition.FAILED} else Condition.IMPAIRED
+    if gap is not None and (fault is None or fault.code in ABOUT_GAP):
+        # The pods' or the controller's own reason says more. And the jobs that get no runner requested may be others.
+        has_reason = prospect.trouble or (prospect.condition is Condition.FAILED and not (fault and fault.stops))
+        if has_reason or (gap.step is Step.REQUESTED and condition is Condition.IMPAIRED):
+            return prospect
+        # Anyone may ask the daemon for the cause, so it has none of the gap's quotations.
+        return replace(prospect, condition=condition, cause=gap.sentence.rstrip("."))
     if fault is None or fault.stops or fault.code in {ALL_BUSY.code, UNEXPLAINED.code}:
         return prospect
     if prospect.trouble is not None and fault.code in _ABOUT_PODS:
@@ -121,7 +138,6 @@ def _diagnosed(prospect: Prospect) -> Prospect:
         and prospect.installed.listens
     ):
         return replace(prospect, installed=replace(prospect.installed, fault=None))
-    condition = prospect.condition if prospect.condition in {Condition.SHORT, Condition.FAILED} else Condition.IMPAIRED
     return replace(prospect, condition=condition, cause=fault.sentence.rstrip("."))
 
 
@@ -255,7 +271,10 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     installed, trouble = prospect.installed, prospect.trouble
     scale_set, team = installed.scale_set, "Ask the platform team to investigate with:"
     home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
-    if installed.fault and prospect.condition is not Condition.FULL and (steps := installed.fault.remedy):
+    steps = installed.fault.remedy if installed.fault else ()
+    if trouble is None and (installed.fault is None or installed.fault.code in ABOUT_GAP):
+        steps = _gap_commands(installed) or steps
+    if steps and prospect.condition is not Condition.FULL:
         return (team, *steps) if is_command(steps[0]) else steps
     if installed.silent:
         return (f"Notify the platform team that cluster {installed.cluster} is down.",)
@@ -276,6 +295,15 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
         return team, f"{home} describe pod {quoted(trouble.examples[0])}"
     return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
+
+
+def _gap_commands(installed: InstalledScaleSet) -> tuple[str, ...]:
+    """Return how to inspect the runners of a scale set's gap; nothing if they have no pod."""
+    if (gap := installed.pipeline.gap) is None or not gap.runners or gap.step is Step.CREATED:
+        return ()
+    names = {"namespace": installed.scale_set.namespace, "runner": gap.runners[0], "runner_set": installed.runner_set}
+    hints = filled([hint.replace(" --context {context}", "") for hint in GAP_HINTS[gap.step]], names)
+    return tuple(hint.replace("kubectl", installed.kubectl) for hint in hints)
 
 
 def listener_log(installed: InstalledScaleSet) -> tuple[str, ...]:
@@ -334,6 +362,9 @@ def installed_in(
             troubles=tuple(one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == key),
             fault=fault_of(member, assessment) if member and assessment else None,
             member=member.name if member else "",
+            pipeline=assessment.pipelines.get(member.name, UNKNOWN_PIPELINE)
+            if member and assessment
+            else UNKNOWN_PIPELINE,
         )
 
 
@@ -371,4 +402,10 @@ def fault_of(member: Member, assessment: Assessment) -> Fault | None:
     failed = next((finding for finding in findings if finding.health is Health.FAILED), None)
     if (named := cause_of_queue(findings) or failed) is None:
         return None
-    return Fault.of(named.code, named.sentence, named.hints, (fact.text for fact in named.evidence), stops=bool(failed))
+    return Fault.of(
+        named.code,
+        named.summary or named.sentence,
+        named.hints,
+        (fact.text for fact in named.evidence),
+        stops=bool(failed),
+    )

@@ -17,6 +17,7 @@ from monitor.assess.stranding import Holding, StrandingState
 from monitor.explain.finished_job import MORE_MEMORY
 from monitor.explain.job_holds import LONG_QUEUE, explain_hold
 from monitor.explain.job_options import (
+    ABOUT_GAP,
     Condition,
     Prospect,
     candidates,
@@ -240,6 +241,10 @@ class _Queued:
         again = self._rerun("If you can't wait, cancel the run and re-run it.")
         following = "Can't tell whether the job will still start."
         place = JobPlace(Stage.STRANDED, sentence, facts, following, (*look, *again), stuck=True, certain=False)
+        if len(admitted) == 1 and (only := admitted[0].installed).pipeline.gap is not None:
+            place = replace(
+                place, facts=(*facts, *_evidence(only, sentence)), finding=only.fault.code if only.fault else ""
+            )
         return replace(place, state=JobState.GHOST, unknown=self._unknown_group())
 
     def _needs_label(self, prospect: Prospect) -> list[str]:
@@ -411,10 +416,13 @@ class _Queued:
 
 
 def _evidence(installed: InstalledScaleSet, sentence: str) -> tuple[str, ...]:
-    """Return what a scale set's pods or else its finding show, as far as the answer doesn't say it already."""
+    """Return what a scale set's pods, its gap or its finding show, as far as the answer doesn't say it already."""
     facts = [trouble.message for trouble in installed.troubles if trouble.message]
-    if installed.fault and not facts:
-        facts = list(installed.fault.evidence)
+    fault, gap = installed.fault, installed.pipeline.gap
+    if not facts and gap is not None and (fault is None or fault.code in ABOUT_GAP):
+        facts = list(map(str, gap.quotes))
+    elif not facts and fault is not None:
+        facts = [fact for fact in fault.evidence if fact != installed.pipeline.line]
     return tuple(fact for fact in facts if fact.rstrip(". ").casefold() not in sentence.casefold())[:_MOST_FACTS]
 
 

@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 
 from monitor.model.github import Job, RunnerGroup
 from monitor.model.kubernetes import Controller, Listener, RunnerTrouble, ScaleSet
+from monitor.model.pipeline import UNKNOWN_PIPELINE, Pipeline
 from monitor.model.text import quoted
 
 
@@ -265,6 +266,7 @@ class InstalledScaleSet:
     record: MemberRecord = MemberRecord()
     silent: bool = False
     listener: Listener | None = None
+    pipeline: Pipeline = UNKNOWN_PIPELINE
 
     @property
     def title(self) -> str:
@@ -322,6 +324,7 @@ class Option:
     Attributes:
         refusal: why GitHub never gives it the job; empty if it may.
         trouble: why it can't start a runner now; empty if it can.
+        counts: its runner pipeline in one line; empty if that is unknown, or it can't get the job.
     """
 
     cluster: str
@@ -329,6 +332,7 @@ class Option:
     group: str
     refusal: str = ""
     trouble: str = ""
+    counts: str = ""
 
 
 @dataclass(frozen=True, slots=True)

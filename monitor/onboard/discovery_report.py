@@ -25,12 +25,12 @@ from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted, span
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.onboard.check.access import SKEW, right_rows
-from monitor.onboard.check.jobs import late_jobs
+from monitor.onboard.check.jobs import late_jobs, stuck_runners
 from monitor.onboard.check.results import ClusterFacts, Result, Row
 from monitor.onboard.unserved_jobs import UnservedJobs
 from monitor.status.switches import finding_doc
 from monitor.system.terminal import Line
-from monitor.terminal.explain.sections import HEAD, QUIET, hints
+from monitor.terminal.explain.sections import HEAD, QUIET, counts_lines, hints
 
 SLOW = 120.0
 """Seconds after which a runner that has not started is a problem."""
@@ -369,13 +369,24 @@ def _findings(found: Discovery) -> Iterator[Problem]:
                 shown.setdefault((finding.code, str(finding.hints if shared else finding.subject)), finding)
     causes = [cause_of_queue(verdict.findings) for verdict in verdicts]
     for finding in sorted(shown.values(), key=lambda finding: (finding not in causes, _order(finding))):
-        facts = tuple(item.text for item in finding.evidence[:_SHOWN])
+        evidence = (item for number, item in enumerate(finding.evidence) if number < _SHOWN or item.context)
+        facts = tuple(item.text for item in evidence if item.text != finding.counts)  # the inventory has the counts
         # These commands query the daemon, which isn't running yet.
         useful = [hint for hint in finding.hints if not hint.startswith(("arc-monitor explain ", "arc-monitor status"))]
         advice = tuple(_to_paste(hint, found) for hint in useful)
-        minor = finding.severity is Severity.INFO
+        minor = finding.severity is Severity.INFO or _delays_no_job(finding, found)
         title = _TITLES[finding.code] + (f": {finding.cause}" if finding.cause else "")
         yield Problem(title, finding.sentence, finding.code, facts, advice, minor=minor)
+
+
+def _delays_no_job(finding: Finding, found: Discovery) -> bool:
+    """Return whether a finding is only about a few stuck runners, while the jobs get others."""
+    if found.assessment is None or finding.health is not Health.HEALTHY or finding.impact:
+        return False
+    if not all(item.context for item in finding.evidence):
+        return False
+    queued_at = found.assessment.flows[finding.subject.name].shared_queue
+    return not queued_at or found.assessment.at - queued_at[0] < SLOW
 
 
 def _order(finding: Finding) -> tuple[bool, bool, int, str]:
@@ -461,6 +472,11 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
     for scale_set in seen.scale_sets or ():
         own = [member for member in members if same_name(scale_set, member) and in_group(scale_set, member)]
         findings = [one for member in own if found.assessment for one in found.assessment.member(member.name).findings]
+        troubled = any(
+            (one.namespace, one.scale_set) == (scale_set.namespace, scale_set.name) and seen.at - one.since >= SLOW
+            for one in seen.runner_troubles or ()
+        )
+        yield from () if troubled or scale_set.controller_error else _gaps(found, own, scale_set)
         if not {finding.code for finding in findings} & _ABOUT_RUNNERS:
             for trouble in seen.runner_troubles or ():
                 lasted = seen.at - trouble.since
@@ -483,6 +499,16 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
                 "It isn't receiving jobs right now. The listener may just be restarting.",
                 hints=("Run this command again. If the listener is still down, check the controller log.",),
                 minor=True,
+            )
+
+
+def _gaps(found: Discovery, members: Iterable[Member], scale_set: ScaleSet) -> Iterator[Problem]:
+    """Report what a scale set's pipeline shows before it is a finding."""
+    for member in members:
+        if found.assessment and (text := stuck_runners(member, found.assessment)):
+            pods = f"{kubectl_for(found, member.cluster)} -n {quoted(scale_set.namespace)} get pods -o wide"
+            yield Problem(
+                f"{member.scale_set} in {member.cluster} may be short of runners", text, hints=(pods,), minor=True
             )
 
 
@@ -553,9 +579,10 @@ def _inventory(found: Discovery) -> Iterator[Line]:
         yield Line(_controller(seen), lead=f"{name}  ", lead_style=HEAD, style=QUIET)
         sets = tuple(installed(seen, found.memory))
         width = max((len(one.name) for one in sets), default=0)
-        for one in sets:
+        for one, scale_set in zip(sets, seen.scale_sets or (), strict=True):
             text = f"group {one.group}, {_listener_label(one.listener)}, {_counts(one)}"
             yield Line(text, indent=2, lead=f"{one.name:<{width}}  ")
+            yield from counts_lines(_pipeline_line(found, name, scale_set), indent=4)
         if not sets:
             yield Line("no runner scale sets", indent=2, style=QUIET)
         yield Line()
@@ -567,6 +594,20 @@ def _inventory(found: Discovery) -> Iterator[Line]:
         if texts:
             yield Line(", ".join(texts), lead=lead, lead_style=HEAD)
             yield Line()
+
+
+def _pipeline_line(found: Discovery, cluster: str, scale_set: ScaleSet) -> str:
+    """Return the counts of a scale set that has queued jobs or stuck runners; empty for the others."""
+    for member in found.settings.fleet.members if found.settings else ():
+        if (
+            found.assessment
+            and member.cluster == cluster
+            and same_name(scale_set, member)
+            and in_group(scale_set, member)
+        ):
+            pipeline = found.assessment.pipelines[member.name]
+            return pipeline.line if pipeline.queued or pipeline.gap or pipeline.unready_nodes else ""
+    return ""
 
 
 def _listener_label(listener: str) -> str:
@@ -608,6 +649,7 @@ def data(found: Discovery, wrong: Sequence[Problem]) -> dict[str, Any]:
     return {
         "clusters": {name: _cluster(facts, found) for name, facts in found.facts.items()},
         "left_out": {context: one.reason for context, one in found.left_out.items()},
+        "pipelines": msgspec.to_builtins(found.assessment.pipelines if found.assessment else {}),
         "problems": msgspec.to_builtins(wrong),
         "findings": msgspec.to_builtins(
             list({f"{one.code} {one.subject}": finding_doc(one) for each in verdicts for one in each.findings}.values())

@@ -46,13 +46,16 @@ async def diagnose(
     # After slow responses, the daemon would treat the earliest observations as stale.
     patient = replace(fleet, timing=replace(fleet.timing, freshness=inf))
     began, memory, newest = clock.now(), Memory(), dict(clusters)
-    followed_up = False
+    followed_up, inquired = False, set[str]()
     while True:
         snapshot = Snapshot(clock.now(), ObserverObservation(began, None), dict(newest), github)
         memory, assessment = assess_once(memory, snapshot, patient)
         again = _with_unsettled_listener(memory, fleet.thresholds) if clock.now() - began < LISTEN_FOR else set()
         if not followed_up:
             again |= {*memory.suspects, *memory.unclear, *memory.doubted}
+        # A gap may show only after the first follow-up.
+        again |= memory.inquiries.keys() - inquired
+        inquired |= memory.inquiries.keys()
         if not again:
             return Diagnosis(newest, memory, assessment)
         on_progress("Reading logs and runners")
@@ -65,7 +68,9 @@ async def diagnose(
 
 async def _poll(probe: KubernetesProbe, cluster: str, memory: Memory) -> ClusterObservation:
     unclear, doubted = (asked.get(cluster, frozenset()) for asked in (memory.unclear, memory.doubted))
-    return await probe.poll(suspects(memory, cluster), unclear, doubted)
+    return await probe.poll(
+        suspects(memory, cluster), unclear, doubted, inquiries=memory.inquiries.get(cluster, frozenset())
+    )
 
 
 def _with_unsettled_listener(memory: Memory, thresholds: Thresholds) -> set[str]:

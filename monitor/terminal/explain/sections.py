@@ -136,6 +136,11 @@ def _finding(
     yield Line(f"arc-monitor explain {finding.code}", indent=4, lead="Runbook: ", style=QUIET)
 
 
+def counts_lines(counts: str, indent: int) -> list[Line]:
+    """Return a pipeline's counts with jobs and runners on a line each, because together they exceed 80 columns."""
+    return [Line(part, indent=indent, style=QUIET) for part in counts.split("; ") if part]
+
+
 def hints(items: Iterable[str]) -> Iterator[Line]:
     """Return commands, which are never wrapped, and sentences."""
     for hint in items:

@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from typing import NamedTuple
 
 from support.e2e.rig import STATUS_PAGE, Rig
 
@@ -13,6 +14,7 @@ from monitor.onboard import discovery_report as discovery
 from monitor.onboard.discovery import Wanted, discover
 from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
+from monitor.status.build import document
 from monitor.system.terminal import page
 from monitor.terminal.explain.text import job_text
 
@@ -40,6 +42,16 @@ def waiting(container, reason, message=""):
     """Return the status of a container that has not started."""
     state = {"waiting": {"reason": reason, "message": message}}
     return {"name": container, "ready": False, "restartCount": 0, "state": state}
+
+
+class Answers(NamedTuple):
+    """What the daemon's findings, its last headline and the commands say, each on one line."""
+
+    daemon: str
+    headline: str
+    explain: str
+    check: str
+    check_fails: bool
 
 
 class _EmptyRig(Rig):
@@ -150,6 +162,24 @@ class Installation:
 
         await self.rig.run(seconds, watch=collect)
         return alerts
+
+    def queued(self):
+        """Return the jobs that wait for a runner, oldest first."""
+        return sorted((job for job in self.world.jobs.live() if job.status == "queued"), key=lambda job: job.created_at)
+
+    async def healthy_start(self, every=2 * MINUTE):
+        """Run jobs on ``linux``, or only one if ``every`` is 0, and start the daemon."""
+        self.jobs("linux", every=every) if every else self.job("linux")
+        self.wait(4 * MINUTE)
+        await self.daemon(3 * MINUTE)
+
+    async def answers(self, minutes, job=None):
+        """Let the daemon run, then explain a job, by default the oldest queued one, and run ``check``."""
+        findings = (await self.watch(minutes * MINUTE)).values()
+        lines = (line for one in findings for line in (one.sentence, *(fact.text for fact in one.evidence), *one.hints))
+        await self.explain(job or self.queued()[0])
+        explained, fails = self.text, any(not problem.minor for problem in await self.check())
+        return Answers(" ".join(lines), document(self.rig.status).headline.title, explained, self.text, fails)
 
     async def _discover(self):
         wanted = Wanted(tuple(self.world.clusters), every=True, token_file=self.token)
