@@ -33,7 +33,7 @@ from monitor.daemon.components import Seams
 from monitor.daemon.job_lookup import connections_for, reading_access, unread_members
 from monitor.discover.pools import after_one_poll
 from monitor.explain.finished_job import LoggedJob, with_log
-from monitor.explain.job_options import installed_in, with_records
+from monitor.explain.job_options import being_deleted, installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import is_hosted, missing_labels
 from monitor.model.board import ObserverObservation, Snapshot
@@ -189,7 +189,9 @@ async def _clusters(
             scale_sets += unread_members(job, name, sources.settings, assessment, commands[name], silent=name in silent)
         silent = ()
     readable = tuple(name for name in found if name not in unread and (name in seen or not seen))
-    return ClusterReading(readable, with_records(scale_sets, sources.records), unread, silent, trace)
+    return ClusterReading(
+        readable, with_records(scale_sets, sources.records), unread, silent, trace, being_deleted(seen.values())
+    )
 
 
 async def _poll_github(

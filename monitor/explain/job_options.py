@@ -1,6 +1,6 @@
 """Describe the scale sets that may take a job: the current state of each, and what helps if it starts no runners."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
@@ -97,6 +97,8 @@ class Prospect:
         pipeline = self.installed.pipeline
         trouble = "" if self.condition is Condition.STARTING else self.cause
         trouble = trouble or (pipeline.gap.cause if pipeline.gap else pipeline.node_sentence.rstrip("."))
+        if not trouble and self.installed.fault and self.installed.fault.code == UNEXPLAINED.code:
+            trouble = "some of its jobs aren't reaching a runner"
         return replace(option, trouble=trouble, counts="" if pipeline.requested is None else pipeline.line)
 
 
@@ -129,7 +131,7 @@ def _diagnosed(prospect: Prospect) -> Prospect:
         return replace(prospect, condition=condition, cause=gap.sentence.rstrip("."))
     if fault is None or fault.stops or fault.code in {ALL_BUSY.code, UNEXPLAINED.code}:
         return prospect
-    if prospect.trouble is not None and fault.code in _ABOUT_PODS:
+    if fault.code in _ABOUT_PODS and (prospect.trouble or prospect.condition is Condition.STARTING):
         return prospect
     # A listener that is being upgraded is not why a job waits for a busy runner or a new node.
     if (
@@ -273,7 +275,8 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
     steps = installed.fault.remedy if installed.fault else ()
     if trouble is None and (installed.fault is None or installed.fault.code in ABOUT_GAP):
-        steps = _gap_commands(installed) or steps
+        unrequested = listener_log(installed) if prospect.condition is Condition.READY and steps else ()
+        steps = _gap_commands(installed) or unrequested or steps
     if steps and prospect.condition is not Condition.FULL:
         return (team, *steps) if is_command(steps[0]) else steps
     if installed.silent:
@@ -366,6 +369,11 @@ def installed_in(
             if member and assessment
             else UNKNOWN_PIPELINE,
         )
+
+
+def being_deleted(clusters: Iterable[ClusterObservation]) -> tuple[tuple[str, ScaleSet], ...]:
+    """Return the scale sets that ``installed_in`` leaves out, each with the name of its cluster."""
+    return tuple((seen.cluster, one) for seen in clusters for one in seen.scale_sets or () if one.deleting)
 
 
 def configured(member: Member, url: str, labels: Sequence[str], kubectl: str, *, silent: bool) -> InstalledScaleSet:

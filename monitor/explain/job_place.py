@@ -166,7 +166,7 @@ class _Queued:
                     sentence += ". Can't tell whether one has been requested"
                 elif young >= limit:
                     sentence += ". The scale set hasn't requested one"
-                following = "A scale set usually requests a runner within seconds."
+                following = "A scale set usually requests a runner within seconds." if young < limit else ""
         facts = _evidence(installed, sentence)
         place = JobPlace(stage, sentence, facts, following, unknown=self._unknown_group(), **_at(prospect))
         place = place.expected(since + limit if limit else 0.0, self.now)
@@ -345,6 +345,11 @@ class _Queued:
 
     def _vanished(self) -> JobPlace | None:
         """Return the answer if the scale set that ran similar jobs is not among those that were read."""
+        for cluster, scale_set in self.clusters.deleting:
+            if not missing_labels(self.job, scale_set) and is_registered(self.reading.run, scale_set):
+                why = f"scale set {scale_set.scale_set_name} in cluster {cluster} is being deleted"
+                stuck = "Ask the platform team to reinstall it. If its deletion doesn't finish, see:"
+                return JobPlace(Stage.NOT_SERVED, why, step=(stuck, "arc-monitor explain DeletionStuck"), cause=why)
         groups = {group_of(prospect.installed.scale_set).casefold() for prospect in self.found}
         last = next(iter(self.reading.similar), None)
         if last is not None and last.group.casefold() not in groups:

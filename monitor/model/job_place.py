@@ -308,6 +308,7 @@ class ClusterReading:
         unread: reason by name of each that could not be read.
         silent: names of those that do not respond at all and whose scale sets are unknown.
         trace: the job's runner; None if no cluster has a trace of it.
+        deleting: the scale sets that are being deleted, each with its cluster. They are not in ``scale_sets``.
     """
 
     clusters: tuple[str, ...] = ()
@@ -315,6 +316,7 @@ class ClusterReading:
     unread: Mapping[str, str] = field(default_factory=dict)
     silent: tuple[str, ...] = ()
     trace: RunnerTrace | None = None
+    deleting: tuple[tuple[str, ScaleSet], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from monitor.assess import assess
 from monitor.assess.memory import Memory
 from monitor.config import parse
 from monitor.daemon.components import Seams
-from monitor.explain.job_options import installed_in
+from monitor.explain.job_options import being_deleted, installed_in
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Pool, Timing
@@ -231,7 +231,10 @@ async def _ask_github(
     installed = (
         one for name, seen in found.clusters.items() for one in installed_in(seen, kubectl_for(found, name), None, None)
     )
-    clusters, unserved = ClusterReading(tuple(found.clusters), tuple(installed)), list[UnservedJobs]()
+    clusters, unserved = (
+        ClusterReading(tuple(found.clusters), tuple(installed), deleting=being_deleted(found.clusters.values())),
+        list[UnservedJobs](),
+    )
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
         access = settings.connections[name]  # with sentinel repositories, whose queued jobs are read now
         async with _client(access, logins.get(name), clock, seams) as client:

@@ -20,6 +20,7 @@ from monitor.assess.view import steady_after
 from monitor.model.fleet import GateRef, Member, Thresholds
 from monitor.model.github import GitHubObservation, Visibility
 from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
+from monitor.model.pipeline import Pipeline
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted, span
@@ -580,9 +581,12 @@ def _inventory(found: Discovery) -> Iterator[Line]:
         sets = tuple(installed(seen, found.memory))
         width = max((len(one.name) for one in sets), default=0)
         for one, scale_set in zip(sets, seen.scale_sets or (), strict=True):
-            text = f"group {one.group}, {_listener_label(one.listener)}, {_counts(one)}"
+            pipeline = _notable_pipeline(found, name, scale_set)
+            # ARC's own count includes the runners on a dead node.
+            runners = f", {_counts(one)}" if pipeline is None or pipeline.running == one.running else ""
+            text = f"group {one.group}, {_listener_label(one.listener)}{runners}"
             yield Line(text, indent=2, lead=f"{one.name:<{width}}  ")
-            yield from counts_lines(_pipeline_line(found, name, scale_set), indent=4)
+            yield from counts_lines(pipeline.line if pipeline else "", indent=4)
         if not sets:
             yield Line("no runner scale sets", indent=2, style=QUIET)
         yield Line()
@@ -596,8 +600,8 @@ def _inventory(found: Discovery) -> Iterator[Line]:
             yield Line()
 
 
-def _pipeline_line(found: Discovery, cluster: str, scale_set: ScaleSet) -> str:
-    """Return the counts of a scale set that has queued jobs or stuck runners; empty for the others."""
+def _notable_pipeline(found: Discovery, cluster: str, scale_set: ScaleSet) -> Pipeline | None:
+    """Return the pipeline of a scale set that has queued jobs or stuck runners; None for the others."""
     for member in found.settings.fleet.members if found.settings else ():
         if (
             found.assessment
@@ -606,8 +610,8 @@ def _pipeline_line(found: Discovery, cluster: str, scale_set: ScaleSet) -> str:
             and in_group(scale_set, member)
         ):
             pipeline = found.assessment.pipelines[member.name]
-            return pipeline.line if pipeline.queued or pipeline.gap or pipeline.unready_nodes else ""
-    return ""
+            return pipeline if pipeline.queued or pipeline.gap or pipeline.unready_nodes else None
+    return None
 
 
 def _listener_label(listener: str) -> str:

@@ -15,7 +15,10 @@ from monitor.sim.listener import Listener
 from monitor.sim.runner import FAILS_AT_ONCE, EphemeralRunner
 from monitor.sim.server import Port, github_app
 from monitor.sim.timeline import rfc3339
+from monitor.status.build import document
 from monitor.system.http import HttpClient
+from monitor.system.terminal import page
+from monitor.terminal.explain.text import answer, text
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
@@ -26,8 +29,8 @@ def site(tmp_path, monkeypatch):
 
 
 def all_say(answers, pattern):
-    for text in (answers.daemon, answers.explain, answers.check):
-        assert re.search(pattern, text), text
+    for said in (answers.daemon, answers.explain, answers.check):
+        assert re.search(pattern, said), said
     assert "No problems found" not in answers.check
     assert answers.headline != "All healthy"
 
@@ -217,3 +220,45 @@ async def test_rejected_certificate_fails_the_check_until_its_ca_is_trusted(site
         assert await site.check() == ()
     finally:
         await port.shut()
+
+
+async def test_scale_set_that_is_being_deleted_is_not_blamed_on_a_version(site):  # ARC#3497
+    site.single("0.9.1")
+    site.wait(MINUTE)
+    site.world.faults.start("deletion_wedged", cluster="north", scale_set="linux")
+    job = site.job("linux")
+    site.wait(4 * MINUTE)
+    assert "is being deleted" in (await site.explain(job)).sentence
+
+
+async def test_scale_set_that_skips_one_job_is_not_called_ok(site):  # ARC#4423
+    site.single("0.10.1")
+    site.jobs("linux", every=2 * MINUTE)
+    site.wait(MINUTE)
+    site.world.faults.start("ghost_jobs", label="linux")
+    site.wait(10 * MINUTE)
+    place = await site.explain(site.queued()[0])
+    assert place.options[0].trouble
+    assert "-listener" in place.step[-1]
+
+
+async def test_runners_that_exit_at_once_are_not_called_stuck(site):  # ARC#3649
+    site.single("0.9.3")
+    site.world.faults.start("runners_exit", cluster="north", after=5.0)
+    site.jobs("linux", every=2 * MINUTE)
+    site.wait(10 * MINUTE)
+    for _ in range(3):
+        site.clock.advance(3.0)
+        await site.explain(site.queued()[0])
+        assert "stuck in" not in site.text
+
+
+async def test_explain_of_a_pool_shows_a_gap_before_it_is_a_finding(site, monkeypatch):
+    site.single(min_runners=2)
+    await site.healthy_start(every=0)
+    monkeypatch.setattr(EphemeralRunner, "connect", lambda _: None)
+    site.job("linux", lasts=20 * MINUTE)
+    assert not await site.watch(3 * MINUTE)
+    shown = page(text(answer(document(site.rig.status), "linux")), 80).plain
+    assert "3 runners requested, 3 created, 3 scheduled, 3 running, 2 online, 1 busy\n" in shown
+    assert "offline on GitHub" in " ".join(shown.split())

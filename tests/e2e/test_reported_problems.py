@@ -39,7 +39,7 @@ async def test_idle_runners_at_the_limit_are_not_called_busy(site):
     assert any("patch ephemeralrunnerset" in hint for finding in pages for hint in finding.hints), site.rig.describe()
     place = await site.explain(job)
     assert place.stuck
-    assert "5 idle runners" in place.sentence
+    assert "5 runners have been idle" in place.sentence
     assert "patch ephemeralrunnerset linux-" in place.step[-1]
 
 
@@ -176,7 +176,7 @@ async def test_warning_event_of_a_pod_that_is_never_created_is_the_cause_everywh
     place = await site.explain(job)
     assert place.stuck
     assert f"{cause} ({reason}: {message})" in place.sentence
-    assert "busy" not in site.text
+    assert "busy" not in site.text.replace(" 0 busy", "")
     first = (await site.check())[0]
     assert (first.code, cause in first.title, message in first.sentence) == ("RunnersPending", True, True), site.text
     await site.daemon(5 * MINUTE)
