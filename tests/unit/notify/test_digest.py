@@ -63,7 +63,7 @@ class Channel:
         return sent
 
     async def ran(self, at, pool="linux", **figures):
-        await Archive(self).add(at, at + 300, {pool: Sample(seconds=300, **figures)})
+        await Archive(self).add(at, at + HOUR, {pool: Sample(seconds=HOUR, **figures)})
 
 
 def ticket(pool="linux", code="RunnersIdle", incident="", **labels):
@@ -188,7 +188,7 @@ async def test_monday_has_the_week_beside_the_week_before():
         "• On time: 99% (the week before: 100%)",
         "• Runner hours: 30.0 (the week before: 10.0)",
         "• Cost: 15.00 (the week before: 5.00)",
-        "Data covers only 5m of these days.",
+        "Data covers only 1h of these days.",
     ]
 
 
