@@ -148,7 +148,7 @@ def test_long_queue_time_is_reported_while_other_jobs_start() -> None:
         at += POLL
     finding = found(seen, "Unexplained")
     assert (finding.health, finding.reaction, finding.severity) == (Health.HEALTHY, Reaction.ALERT, Severity.TICKET)
-    assert finding.sentence.startswith("GitHub lists old queued jobs, but no runner of linux@east is stuck.")
+    assert finding.sentence.startswith("GitHub lists old queued jobs for which no listener has requested a runner.")
 
 
 @pytest.mark.parametrize("jobs", [1, EAST.max_runners], ids=["one", "as many as there may be"])
