@@ -12,7 +12,7 @@ import structlog
 
 from monitor.daemon.components import Components, Seams
 from monitor.explain.finished_job import with_log
-from monitor.explain.job_options import configured, installed_in, with_records
+from monitor.explain.job_options import being_deleted, configured, installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import is_hosted
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
@@ -260,4 +260,10 @@ def _clusters(status: Status, settings: Settings, job: Job | None, trace: Runner
         if members := list(unread_members(job, name, settings, assessment, "kubectl", silent=silent)):
             unread[name] = "no data"
             scale_sets += members
-    return ClusterReading(tuple(read), with_records(scale_sets, status.member_records), unread, trace=trace)
+    return ClusterReading(
+        tuple(read),
+        with_records(scale_sets, status.member_records),
+        unread,
+        trace=trace,
+        deleting=being_deleted(status.snapshot.clusters[name] for name in read),
+    )
