@@ -70,7 +70,7 @@ _RESULTS = {"cancelled": "canceled", "failure": "failed"}
 
 
 class Deviation(Enum):
-    """Routing that contradicts an assumption that ``arc-monitor trial`` tests."""
+    """Behaviour that contradicts an assumption in ``docs/facts.md``."""
 
     ASSIGNS_ONCE = auto()
     """A job that no scale set can take when it is queued is never assigned."""
@@ -80,6 +80,18 @@ class Deviation(Enum):
     """A job that no runner took is queued again for all scale sets."""
     LOSES_RERUNS = auto()
     """A re-run is queued and not assigned until a new run is queued, as pytorch/ci-infra#900 reports."""
+    NEEDS_WAKING = auto()
+    """An idle scale set gets older jobs only when a new one is queued for it, or it has a new session (ARC#4715)."""
+    ROUTES_ONCE = auto()
+    """A job can only go to the groups that were open to it when it was queued."""
+    CLOSING_FREEZES = auto()
+    """An assigned job does not start while its group is closed."""
+    CANCEL_FIRST = auto()
+    """A force-cancel is refused unless an ordinary cancellation came before it."""
+    LARGE_PAGES_FAIL = auto()
+    """A page with more than 80 jobs is answered with 502 (MeltanoLabs/tap-github#461)."""
+    STALE_BRANCH_LISTS = auto()
+    """A list of runs that is filtered by branch lacks those of the last hour (huggingface/transformers#48374)."""
 
 
 @dataclass(slots=True, eq=False)
@@ -138,6 +150,9 @@ class Dispatch(Estate):
         self.hosts_runners = address.hosted or address.host == "127.0.0.1"
         self._queue: dict[int, Job] = {}
         self._asleep: list[Job] = []
+        self._routes: dict[int, frozenset[int]] = {}
+        self._woken: set[int] = set()
+        self._sessions_seen: dict[int, Session | None] = {}
 
     def session_lives(self, session: Session | None) -> bool:
         """Return whether a session is active: its listener runs, polls, or made a request within ``stale_session``."""
@@ -210,6 +225,7 @@ class Dispatch(Estate):
         """
         for job in run.jobs:
             job.run_cancelled = job.run_cancelled or job.state is not JobState.COMPLETED
+            job.forced = job.forced or (force and job.state is not JobState.COMPLETED)
 
         def end() -> None:
             if played := self.runs.get(run.id):
@@ -265,6 +281,10 @@ class Dispatch(Estate):
     def _enqueue(self, job: Job) -> None:
         self.timeline.after(QUEUE_LIMIT_SECONDS, lambda: self._expire(job))
         self._asleep.append(job)
+        if Deviation.ROUTES_ONCE in self.deviations:
+            self._routes[job.id] = frozenset(one.id for one in self.scale_sets.values() if self._fits(one, job))
+        if Deviation.NEEDS_WAKING in self.deviations:
+            self._woken = {one.id for one in self.scale_sets.values() if self._fits(one, job)}
         if job.attempt == 1 or Deviation.LOSES_RERUNS not in self.deviations:
             self.wake()
         if Deviation.ASSIGNS_ONCE in self.deviations:
@@ -290,9 +310,9 @@ class Dispatch(Estate):
 
     def dispatch(self) -> None:
         """Bind each queued job to a scale set that can take it."""
-        hopeless: set[tuple[int, tuple[str, ...], str]] = set()
+        hopeless: set[tuple[object, ...]] = set()
         for job in tuple(self._queue.values()):
-            kind = (job.repository.id, job.labels, job.pinned)
+            kind = (job.repository.id, job.labels, job.pinned, self._routes.get(job.id))
             if kind in hopeless:
                 continue
             scale_set = self._choose(job)
@@ -303,6 +323,11 @@ class Dispatch(Estate):
                 hopeless.add(kind)
             else:
                 self._bind(job, scale_set)
+        if Deviation.NEEDS_WAKING in self.deviations:
+            self._woken, self._sessions_seen = set(), {one.id: one.session for one in self.scale_sets.values()}
+        if Deviation.CLOSING_FREEZES in self.deviations:
+            for one in tuple(self.scale_sets.values()):
+                self.match(one)
 
     def _start_hosted(self, job: Job) -> None:
         """Start a job on a new GitHub-hosted runner, which runs only this job."""
@@ -318,20 +343,31 @@ class Dispatch(Estate):
         self.timeline.after(seconds, partial(self.end_job, job, conclusion))
 
     def _choose(self, job: Job) -> ScaleSet | None:
-        asked = {label.lower() for label in job.labels}
         candidates = [
             one
             for one in self.scale_sets.values()
-            if (asked or job.pinned)
-            and asked <= {label.lower() for label in one.labels}
+            if self._fits(one, job)
             and one.session is not None
             and self.session_lives(one.session)
             and one.session.cluster not in self.unserved
             and (len(one.jobs) < one.session.capacity or Deviation.IGNORES_CAPACITY in self.deviations)
-            and job.pinned in {"", self.group_of(one).name}
-            and self._serves(one, job.repository)
+            and one.id in self._routes.get(job.id, (one.id,))
+            and self._awake(one)
         ]
         return min(candidates, key=self._turn, default=None)
+
+    def _fits(self, scale_set: ScaleSet, job: Job) -> bool:
+        return (
+            bool(job.labels or job.pinned)
+            and {label.lower() for label in job.labels} <= {label.lower() for label in scale_set.labels}
+            and job.pinned in {"", self.group_of(scale_set).name}
+            and self._serves(scale_set, job.repository)
+        )
+
+    def _awake(self, scale_set: ScaleSet) -> bool:
+        if Deviation.NEEDS_WAKING not in self.deviations or scale_set.jobs or scale_set.id in self._woken:
+            return True
+        return self._sessions_seen.get(scale_set.id) is not scale_set.session
 
     def _turn(self, one: ScaleSet) -> tuple[bool, int, str, str]:
         wins = one.session is not None and one.session.cluster == self.winner
@@ -402,6 +438,7 @@ class Dispatch(Estate):
             one
             for one in scale_set.jobs.values()
             if one.acquired and one.state in {JobState.ASSIGNED, JobState.STRANDED}
+            if Deviation.CLOSING_FREEZES not in self.deviations or self._serves(scale_set, one.repository)
         ]
         idle = [one for one in scale_set.runners.values() if one.idle]
         for job, runner in zip(waiting, idle, strict=False):
@@ -425,6 +462,7 @@ class Dispatch(Estate):
         if job.state is JobState.COMPLETED:
             return
         self._queue.pop(job.id, None)
+        self._routes.pop(job.id, None)
         runner = self.runners.get(job.runner_id or 0)
         self.jobs.end(job, conclusion, self.timeline.now)
         self._changed(job)

@@ -84,6 +84,7 @@ class Job:
         withdrawn_at: when its author cancelled it, and so stopped waiting for it.
         ghost: it is listed as queued, but is never offered to a scale set.
         run_conclusion: if set, its run counts the job as completed with this conclusion, whatever its own state.
+        forced: its run was force-cancelled before it ended.
         pinned: the runner group that its ``runs-on`` names; ``canary`` if the daemon has dispatched it for that group.
         pod_wait_until: when it stopped waiting for its own pod after ``started_at``; infinite while it still waits.
         run_cancelled: a request to cancel its run arrived while it was unfinished.
@@ -124,6 +125,7 @@ class Job:
     run_conclusion: str = ""
     trigger: Trigger = Trigger()
     canary: bool = False
+    forced: bool = False
     pod_wait_until: float | None = None
     interrupted: bool = False
     run_cancelled: bool = False

@@ -1,5 +1,6 @@
 """Faults of GitHub, its status page, and the connections to both."""
 
+from monitor.sim.dispatch import Deviation
 from monitor.sim.faults.group import FaultGroup, Lasting
 from monitor.sim.jobs import HELD, JobState
 from monitor.sim.organization import RUNNER_VERSION
@@ -29,6 +30,20 @@ class GitHubFaults(FaultGroup):
     def _github_fails(self) -> None:
         for arc in self._world.arcs.values():
             self._fail_listeners(arc, after=15.0)
+
+    def github_differs(self, *, behaviour: str = "needs-waking") -> Lasting:
+        """Contradict an assumption about GitHub; ``behaviour`` is a ``Deviation``, written like ``cancel-first``."""
+        known = {deviation.name.lower().replace("_", "-"): deviation for deviation in Deviation}
+        if behaviour not in known:
+            raise ValueError(f"github_differs: behaviour must be one of {', '.join(known)}")
+        github = self._world.github
+        github.deviations.add(known[behaviour])
+        github.dispatch()
+        yield
+        github.deviations.discard(known[behaviour])
+        github.wake()
+        for scale_set in tuple(github.scale_sets.values()):
+            github.match(scale_set)
 
     def github_slow(self, *, seconds: float) -> Lasting:
         self._world.github.traffic.latency = seconds

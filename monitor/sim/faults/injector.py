@@ -61,6 +61,7 @@ class FaultName(StrEnum):
     GITHUB_UNREACHABLE = "github_unreachable"
     GITHUB_ERRORS = "github_errors"
     GITHUB_SLOW = "github_slow"
+    GITHUB_DIFFERS = "github_differs"
     GITHUB_RATE_LIMITED = "github_rate_limited"
     GITHUB_TRUNCATED_JSON = "github_truncated_json"
     GITHUB_PACKET_LOSS = "github_packet_loss"

@@ -5,17 +5,20 @@ from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
-from typing import Final
+from typing import Any, Final, cast
 
 from monitor.sim import shapes
+from monitor.sim.dispatch import Deviation
 from monitor.sim.jobs import UNFINISHED, Job, JobState, Repository, Run, Trigger
 from monitor.sim.middleware import Ask, Json, Problem, Reply, refused
-from monitor.sim.organization import Landed
+from monitor.sim.organization import BRANCH, Landed
 from monitor.sim.rest.reading import ORG, REPO, Row, Shaped, account, fields, invalid, missing, page, repository, value
 
 ACTIONS: Final = "actions"
 METADATA: Final = "metadata"
 _MOST_RUNS: Final = 1000
+_LARGEST_PAGE: Final = 80
+_STALE_FOR: Final = 3600.0
 CANARY_SECONDS: Final = 10.0
 
 
@@ -61,6 +64,10 @@ def list_runs(ask: Ask) -> Reply:
     if lags:
         every = tuple(earlier for one in every if (earlier := one.as_of(_listed_at(ask))))
     found = [one for one in every if not status or status in {one.status, one.conclusion or one.status}]
+    if branch := ask.query.get("branch"):
+        found = [one for one in found if (one.jobs[0].branch or BRANCH) == branch]
+        if Deviation.STALE_BRANCH_LISTS in ask.world.github.deviations:
+            found = [one for one in found if one.created_at < ask.world.now - _STALE_FOR]
     since, _, until = ask.query.get("created", "").removeprefix("<=").rpartition("..")
     if since:
         found = [one for one in found if one.created_at >= datetime.fromisoformat(since).timestamp()]
@@ -81,7 +88,13 @@ def list_jobs(ask: Ask) -> Reply:
     every = ask.query.get("filter") == "all"
     shown = [one for one in ask.world.jobs.all() if one.run_id == run.id] if every else run.listed_jobs
     at = _listed_at(ask)
-    return page(ask, "jobs", [shapes.job(ask.api, one.as_of(at)) for one in shown if one.created_at <= at])
+    reply = page(ask, "jobs", [shapes.job(ask.api, one.as_of(at)) for one in shown if one.created_at <= at])
+    if (
+        Deviation.LARGE_PAGES_FAIL in ask.world.github.deviations
+        and len(cast("Any", reply.body)["jobs"]) > _LARGEST_PAGE
+    ):
+        raise refused(502, "Server Error")
+    return reply
 
 
 def _job(ask: Ask) -> Job:
@@ -108,7 +121,8 @@ def list_annotations(ask: Ask) -> Reply:
         played = ask.world.github.runs.get(job.run_id)
         # In a run of a workflow, a job is also withdrawn if another job of its matrix has failed.
         on_purpose = job.run_cancelled or (job.withdrawn_at is not None and (played is None or played.unwanted))
-        messages = ["The run was canceled by @octocat."] * on_purpose + ["The operation was canceled."]
+        how = "canceled forcefully" if job.forced else "canceled"  # IBM/actionspz#75
+        messages = [f"The run was {how} by @octocat."] * on_purpose + ["The operation was canceled."]
     return page(ask, "", [{"path": ".github", "annotation_level": "failure", "message": text} for text in messages])
 
 
@@ -157,6 +171,9 @@ def cancel_run(ask: Ask, *, force: bool = False) -> Reply:
         run = _run(ask)
         if run.conclusion:
             raise refused(409, "Cannot cancel a workflow run that is completed.")
+        asked = any(job.run_cancelled and job.attempt == run.attempt for job in run.jobs)
+        if force and not asked and Deviation.CANCEL_FIRST in ask.world.github.deviations:
+            raise refused(409, "Cannot force cancel this workflow run.")
         ask.world.github.cancel(run, force=force)
         return Reply(202, {}, changed=True)
 
