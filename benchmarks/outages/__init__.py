@@ -17,6 +17,8 @@ from benchmarks.outages import spot
 from benchmarks.outages.cases import CASES
 from benchmarks.outages.cell import (
     COLUMNS,
+    NATIVE,
+    NOBODY,
     ORACLE,
     POLICIES,
     TRACE_FOLLOWED,
@@ -35,7 +37,8 @@ SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": tuple(range(TRACE_HOURS))
 TRACE_CASES = ("down", "pending", "listener")
 """The faults that take turns in the hours of a trace, unless cases are chosen."""
 
-QUICK_SEEDS = (1,)
+QUICK_SEEDS, QUICK_CASES = (1,), ("down", "pending")
+QUICK_COLUMNS = (NATIVE, "all-repeatable", NOBODY, "repeatable", ORACLE)
 TRACES = "ARC_TRAFFIC"
 """Environment variable that names a folder with a trace."""
 
@@ -77,12 +80,13 @@ def run(options: argparse.Namespace) -> None:
     )
     if "trace" in variants:
         _check(trace)
-    columns = options.columns or list(COLUMNS)
-    if spot.CASE in (options.cases or ()) or not (options.cases or variants == ["trace"]):
+    columns = options.columns or list(QUICK_COLUMNS if options.quick else COLUMNS)
+    chosen = options.cases or (QUICK_CASES if options.quick else ())
+    if spot.CASE in chosen or not (chosen or variants == ["trace"]):
         spot.run(options.seeds or (QUICK_SEEDS if options.quick else SEEDS["even"]))
     for variant in variants:
         seeds = options.seeds or (QUICK_SEEDS if options.quick else SEEDS[variant])
-        hours = _hours(variant, options.cases, seeds)
+        hours = _hours(variant, chosen, seeds)
         if not hours:
             continue
         cases = list(dict.fromkeys(case for case, _ in hours))
