@@ -1,8 +1,7 @@
-"""Run a pool's canary workflow in a drill, and if no user's job arrives to prove a gate that a switch has opened.
+"""Run a pool's canary workflow: to prove a gate that a switch has opened, and where ``decide.canaries`` asks for it.
 
-The workflow is pinned to the member's runner group, so its job proves the gate like any user's job. Each member
-of a switch gets one run, which is recorded before the request: if the request is lost, the proof must come from a
-user's job.
+The workflow is pinned to the member's runner group, so its job proves the member like any user's job. Each run is
+recorded before its request, so that a restart can't exceed the limits. Each member of a switch gets one.
 """
 
 from dataclasses import replace
@@ -10,13 +9,15 @@ from dataclasses import replace
 import structlog
 
 from monitor.act import plan
-from monitor.act.drills import workflow_for
 from monitor.act.gate_writer import Guard
-from monitor.model.errors import MonitorError
-from monitor.model.fleet import Fleet
+from monitor.decide.canaries import workflow_for
+from monitor.model.errors import MonitorError, Permanent
+from monitor.model.fleet import Fleet, Member
+from monitor.model.github import DispatchedRun
 from monitor.model.member_name import cluster_of, pool_of
 from monitor.model.ports import Clock, Jobs, Store
-from monitor.model.switch import Intent, StepAction, SwitchKind
+from monitor.model.switch import DAEMON, HistoryEntry, Intent, SentCanary, StepAction, SwitchKind
+from monitor.model.text import full_stop
 
 log = structlog.get_logger(__name__)
 
@@ -54,19 +55,39 @@ class CanaryRunner:
         name = next((name for name in due if workflow_for(self._fleet, name)), "")
         if not name:
             return
-        pool = self._fleet.pools[pool_of(name)]
-        member, workflow = pool.member(cluster_of(name)), workflow_for(self._fleet, name)
-        if workflow is None:
-            return
         await self._guard.intent(intent)
         asked = replace(intent, canaries=(*intent.canaries, name))
         await self._store.save_intent(asked)
+        try:
+            run = await self._dispatch(self._fleet.pools[pool_of(name)].member(cluster_of(name)), intent.id)
+        except MonitorError:
+            return  # the proof has to come from a user's job
+        if run.url:
+            await self._store.save_intent(replace(asked, canary_runs={**asked.canary_runs, name: run.url}))
+
+    async def send(self, member: Member) -> None:
+        """Dispatch a run outside a switch, and record it in the history; raise a MonitorError if the store fails."""
+        state, canary = (await self._store.pools())[member.pool], SentCanary(member.cluster, self._clock.now())
+        await self._store.save_pool(state.with_canary(canary), expected_epoch=state.epoch)
+        try:
+            await self._guard.epochs({state.pool: state.epoch})
+            run = await self._dispatch(member)
+        except MonitorError as error:
+            what, text = "canary failed", f"Failed to send a canary job to {member.cluster}: {full_stop(error)}"
+        else:
+            what, text = "canary sent", f"Sent a canary job to test {member.cluster}. {run.url}".rstrip()
+            await self._store.save_pool(state.with_canary(replace(canary, accepted=True)), expected_epoch=state.epoch)
+        await self._store.record(HistoryEntry(canary.at, member.pool, what, text, by=DAEMON))
+
+    async def _dispatch(self, member: Member, switch: str = "") -> DispatchedRun:
+        workflow = workflow_for(self._fleet, member.name)
+        if workflow is None:
+            raise Permanent(f"{member.pool} has no canary_workflow")
         inputs = dict(zip(INPUTS, (member.gate.group, member.scale_set), strict=True))
         try:
-            run = await self._jobs.dispatch(pool.connection, workflow, inputs)
+            run = await self._jobs.dispatch(self._fleet.pools[member.pool].connection, workflow, inputs)
         except MonitorError as error:
-            log.warning("canary workflow not started", switch=intent.id, member=name, reason=str(error))
-        else:
-            log.info("canary workflow started", switch=intent.id, member=name, github_request=run.request, url=run.url)
-            if run.url:
-                await self._store.save_intent(replace(asked, canary_runs={**asked.canary_runs, name: run.url}))
+            log.warning("canary workflow not started", switch=switch, member=member.name, reason=str(error))
+            raise
+        log.info("canary workflow started", switch=switch, member=member.name, github_request=run.request, url=run.url)
+        return run

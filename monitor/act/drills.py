@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
-from monitor.model.fleet import CanaryWorkflow, Fleet
-from monitor.model.member_name import MemberName, pool_of
+from monitor.decide.canaries import workflow_for
+from monitor.model.fleet import Fleet
+from monitor.model.member_name import pool_of
 from monitor.model.switch import Intent, Step, StepAction, SwitchKind
 from monitor.model.text import duration, listed
 
@@ -11,14 +12,6 @@ from monitor.model.text import duration, listed
 def _proofs(intent: Intent) -> Iterator[tuple[str, Step]]:
     """Yield each member that must start a job, with its step."""
     return ((name, step) for step in intent.steps if step.action is StepAction.VERIFY for name in step.members)
-
-
-def workflow_for(fleet: Fleet, member: str) -> CanaryWorkflow | None:
-    """Return the canary workflow that can test a member: its pool's, or that of another pool behind its gate."""
-    name, cluster = MemberName.parse(member)
-    pool = fleet.pools[name]
-    pools = (pool, *(fleet.pools[other.pool] for other in fleet.sharing(pool.member(cluster).gate)))
-    return next((each.canary_workflow for each in pools if each.canary_workflow), None)
 
 
 def passed(intent: Intent, pool: str) -> bool:

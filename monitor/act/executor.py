@@ -125,7 +125,7 @@ class Executor:
         self._clock = clock
         self._stopped = guard.stopped
         self._writes = GateWriter(gates, self._steps, guard, store, clock)
-        self._canaries = CanaryRunner(fleet, store, jobs, guard, clock) if jobs else None
+        self.canaries = CanaryRunner(fleet, store, jobs, guard, clock) if jobs else None
         self._not_before: dict[str, float] = {}
         self._queued_at: dict[str, float] = {}
         self._removed = frozenset(removed)
@@ -444,8 +444,8 @@ class Executor:
         within = max(self._fleet.pools[pool].policy.verify_within for pool in intent.pools)
         # While no daemon was running, no job start could be observed.
         if now < max(plan.opened_at(intent), self._watching_since) + within:
-            if self._canaries is not None:
-                await self._canaries.run(intent)
+            if self.canaries is not None:
+                await self.canaries.run(intent)
             return intent
         text = f"No job start was detected within {span(within)}."
         return await self._record(plan.recorded(intent, step, text, (), now, proven=False))

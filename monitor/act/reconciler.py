@@ -15,6 +15,7 @@ from monitor.act.plan import Cause
 from monitor.act.starter import SwitchStarter
 from monitor.act.stranded_follow_up import StrandedJobFollowUp
 from monitor.decide import Situation
+from monitor.decide.canaries import due_canaries
 from monitor.decide.manual import losses
 from monitor.decide.moves import Move
 from monitor.decide.pace import Impact, in_order
@@ -103,7 +104,11 @@ class Reconciler:
         await self._begin_what_is_due(assessment)
         waiting = in_order(await self._store.running(), impact)
         self.moved |= await self._executor.advance_all(waiting, assessment)
-        await self._enforcer.enforce(await self._read_situation(), assessment)
+        situation = await self._read_situation()
+        await self._enforcer.enforce(situation, assessment)
+        # One in each cycle, and last, because writes are a second apart and those to gates are more urgent.
+        if self._executor.canaries and (due := due_canaries(self._fleet, assessment, situation, self._clock.now())):
+            await self._executor.canaries.send(due[0])
 
     def note_cycle(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
         """Pass the result of a cycle to the searches for jobs. Followers call this too, to be ready to lead."""

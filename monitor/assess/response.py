@@ -5,7 +5,7 @@ The table is the only place that asks for either; ``decide`` then checks whether
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from monitor.assess.evidence import describe
@@ -92,6 +92,12 @@ def _unconfirmed(outlook: Outlook) -> bool:
     """Return whether a cluster is probably down although GitHub does not show it. Only closing it reveals its jobs."""
     lasted = outlook.flow.down_for >= outlook.limits.queue_age
     return outlook.rescues and outlook.unreachable and outlook.outperformed and lasted and not outlook.lost
+
+
+def _may_hold_unseen_jobs(outlook: Outlook) -> bool:
+    """Return whether a member that is down may have jobs of unread repositories, and would be closed given proof."""
+    closable = not outlook.unreachable or (outlook.rescues and not outlook.works_unseen)
+    return outlook.blind and closable and outlook.flow.down_for >= usual_wait(outlook.limits)
 
 
 def _always(_: Outlook) -> bool:
@@ -241,6 +247,8 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
     if row is None:
         return None
     relief = _relief(view, member, row, working)
+    if _may_hold_unseen_jobs(outlook):
+        relief = replace(relief, unseen_since=stopped_at)
     # While another member keeps up, new jobs start there, and only those that are assigned already wait.
     shedding_is_enough = row.shed and not relief.failover and outlook.covered
     urgency = Severity.TICKET if shedding_is_enough and row.urgency is Severity.PAGE else row.urgency
@@ -307,7 +315,10 @@ def _passed_over(view: View, member: MemberView, other: MemberView, since: float
     """Return whether an open member has had no job for as long as a start takes, while this one got more.
 
     GitHub may prefer one scale set until that is full. Only closing it then shows what the other one can do.
+    A canary job can't be passed over, so one that has not started shows that the member itself gets no jobs.
     """
+    if other.state and other.state.missed_canary(other.member.cluster, other.last_job_at, view.now, patience=0.0):
+        return False
     chance = max(since or view.now, view.memory.flows[other.name].moved_at or 0.0)
     unused = view.flows[other.name].backlog is None and (other.last_job_at or 0.0) <= chance
     more = view.memory.flows[member.name].grew_at > chance

@@ -91,12 +91,14 @@ def candidates(pool: Pool, state: PoolState, source: str) -> tuple[Member, ...]:
 def choose_target(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> Member | None:
     """Return the most preferred candidate that is ready now; None if there is none.
 
-    During an overflow, a member that is open already comes first. Otherwise a degraded but ready candidate is chosen
-    only if no healthy one is ready.
+    During an overflow, a member that is open already comes first, unless its canary job has not started. Otherwise a
+    degraded but ready candidate is chosen only if no healthy one is ready.
     """
     ready = [member for member in candidates(pool, state, source) if _can_serve(member, assessment)]
     if state.overflow:
         ready = [member for member in ready if member.cluster in state.open] or ready
+        last_job_at, now = assessment.last_job_at, assessment.at
+        ready.sort(key=lambda member: bool(state.canary_waits(member.cluster, last_job_at.get(member.name), now)))
     healthy = (member for member in ready if assessment.member(member.name).seen is Health.HEALTHY)
     return next(healthy, ready[0] if ready else None)
 

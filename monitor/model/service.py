@@ -31,6 +31,7 @@ class Relief:
         failover: the pool should fail over from it, if a finding shows that a switch helps.
         outperformed_by: the open clusters that have started a job since it fell behind, and don't fail their jobs.
         passed_over: the open clusters that can't start one, because GitHub gives all new jobs to this member.
+        unseen_since: since when it has been down, if it may hold jobs that only show once it is closed.
     """
 
     overflow: bool = False
@@ -39,6 +40,7 @@ class Relief:
     failover: bool = False
     outperformed_by: tuple[str, ...] = ()
     passed_over: tuple[str, ...] = ()
+    unseen_since: float | None = None
 
     def justified_by(self, cluster: str) -> bool:
         """Return whether there is enough evidence to close the member and leave its jobs to this cluster."""

@@ -35,6 +35,7 @@ class StrandedJob:
         whole: whether all jobs of its run have to be re-run, because its ``runs-on`` may be an earlier job's output.
         started: whether it had started, which its ``status`` no longer shows once it has ended.
         only_unlisted: whether its obstacle is just that automation.rescue_repositories lacks its repository.
+        force_refused: whether GitHub has refused to force-cancel its run.
     """
 
     id: int
@@ -60,6 +61,7 @@ class StrandedJob:
     whole: bool = False
     started: bool = False
     only_unlisted: bool = False
+    force_refused: bool = False
 
     @property
     def has_obstacle_in_run(self) -> bool:
@@ -74,12 +76,15 @@ class StrandedJob:
     @property
     def command(self) -> str:
         """Shell command that makes it run elsewhere, or only cancels its run if a re-run would be wrong."""
-        ended = self.status == "completed"
+        ended, refused = self.status == "completed", self.force_refused
         if self.superseded or self.cancel_only:
-            return (view_line if ended else cancel_line)(self.place, self.run_id)
-        if self.whole:
-            return free_line(self.place, self.run_id, cancelled=ended, whole=True)
-        return free_line(self.place, self.run_id, cancelled=ended, job=self.id if self.singly else 0)
+            return (
+                view_line(self.place, self.run_id)
+                if ended
+                else cancel_line(self.place, self.run_id, force_refused=refused)
+            )
+        job = self.id if self.singly and not self.whole else 0
+        return free_line(self.place, self.run_id, cancelled=ended, job=job, whole=self.whole, force_refused=refused)
 
     @property
     def place(self) -> str:
@@ -130,14 +135,16 @@ class LeftBehind:
         return not (self.unknown or self.undecided or self.partial)
 
 
-def cancel_line(repository: str, run_id: int) -> str:
+def cancel_line(repository: str, run_id: int, *, force_refused: bool = False) -> str:
     """Return a shell command that force-cancels a run; ``repository`` is as for ``free_line``.
 
     An ordinary cancellation starts the jobs with ``always()``. Only recent releases have ``gh run cancel --force``.
+    With ``force_refused`` an ordinary one comes first. The force-cancel then fails if that has ended the run already.
     """
     *host, owner, name = repository.split("/")
     elsewhere = f" --hostname {quoted(host[0])}" if host else ""
-    return f"gh api -X POST {quoted(f'repos/{owner}/{name}/actions/runs/{run_id}/force-cancel')}{elsewhere}"
+    force = f"gh api -X POST {quoted(f'repos/{owner}/{name}/actions/runs/{run_id}/force-cancel')}{elsewhere}"
+    return f"gh run cancel {run_id} -R {quoted(repository)} && ({force} || true)" if force_refused else force
 
 
 def view_line(repository: str, run_id: int) -> str:
@@ -145,7 +152,15 @@ def view_line(repository: str, run_id: int) -> str:
     return f"gh run view {run_id} -R {quoted(repository)}"
 
 
-def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int = 0, whole: bool = False) -> str:
+def free_line(
+    repository: str,
+    run_id: int,
+    *,
+    cancelled: bool = False,
+    job: int = 0,
+    whole: bool = False,
+    force_refused: bool = False,
+) -> str:
     """Return a shell line that cancels a run, waits for its end, and re-runs its jobs that did not succeed.
 
     GitHub refuses to re-run an unfinished run. Cancelled jobs count as failed. A failed cancellation ends the line.
@@ -156,11 +171,12 @@ def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int
         cancelled: whether it was cancelled already.
         job: id of the only job to re-run; 0 for all that did not succeed.
         whole: whether to re-run every job, also those that succeeded.
+        force_refused: as for ``cancel_line``.
     """
     place = f"-R {quoted(repository)}"
     rerun = f"--job {job} {place}" if job else f"{run_id} {place}{'' if whole else ' --failed'}"
     again = f"gh run watch {run_id} {place} && gh run rerun {rerun}"
-    return again if cancelled else f"{cancel_line(repository, run_id)} && {again}"
+    return again if cancelled else f"{cancel_line(repository, run_id, force_refused=force_refused)} && {again}"
 
 
 class SwitchKind(StrEnum):
@@ -507,6 +523,19 @@ class Unanswered:
     at: float
 
 
+CANARIES_KEPT = 6
+"""Canary jobs that are stored for a member, and so the most that it gets in an hour."""
+
+
+@dataclass(frozen=True, slots=True)
+class SentCanary:
+    """A canary job that was sent outside a switch; ``accepted`` once GitHub has confirmed the request."""
+
+    cluster: str
+    at: float
+    accepted: bool = False
+
+
 @dataclass(frozen=True, slots=True)
 class PoolState:
     """Desired state of a pool. Every switch changes it.
@@ -525,6 +554,7 @@ class PoolState:
         overflow: those of ``open`` that are standbys, open next to the active member for as long as it needs them.
         shed: active clusters that are not in ``open`` while they work off their backlog. They are not fenced.
         suspended: the fences of members in ``overflow``. Each applies again when its overflow ends.
+        canaries: the newest ones of each member, oldest first.
     """
 
     pool: str
@@ -541,6 +571,24 @@ class PoolState:
     overflow: tuple[str, ...] = ()
     shed: tuple[str, ...] = ()
     suspended: tuple[Fence, ...] = ()
+    canaries: tuple[SentCanary, ...] = ()
+
+    def with_canary(self, canary: SentCanary) -> "PoolState":
+        """Return the state with one more canary job."""
+        own = [sent for sent in self.canaries if sent.cluster == canary.cluster]
+        others = (sent for sent in self.canaries if sent.cluster != canary.cluster)
+        return replace(self, canaries=(*others, *own[1 - CANARIES_KEPT :], canary))
+
+    def canary_waits(self, cluster: str, last_job_at: float | None, now: float) -> list[float]:
+        """Return the ages of a member's canary jobs since its last job start. GitHub cancels a job after a day."""
+        since = max(last_job_at or 0.0, now - 86_400.0)
+        return [
+            now - sent.at for sent in self.canaries if sent.cluster == cluster and sent.accepted and sent.at > since
+        ]
+
+    def missed_canary(self, cluster: str, last_job_at: float | None, now: float, patience: float) -> bool:
+        """Return whether a canary job of the last hour has waited for ``patience`` seconds without any job start."""
+        return any(patience <= waited < 3600.0 for waited in self.canary_waits(cluster, last_job_at, now))
 
     @property
     def active(self) -> tuple[str, ...]:

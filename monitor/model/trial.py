@@ -12,6 +12,7 @@ class Assumption(StrEnum):
     PATCH = "patch"
     JOBS_FOLLOW = "jobs-follow"
     QUEUED_JOBS_MOVE = "queued-jobs-move"
+    NEW_JOB_WAKES = "new-job-wakes"
     CAPACITY = "capacity"
     ASSIGNED_JOBS_STAY = "assigned-jobs-stay"
     RERUN = "rerun"

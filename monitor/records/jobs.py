@@ -93,6 +93,10 @@ def record_jobs(
     records = {}
     for name, pool in fleet.pools.items():
         state = states.get(name)
+        if state is not None and state.canaries:
+            for member in pool.members:
+                waits = state.canary_waits(member.cluster, assessment.last_job_at.get(member.name), assessment.at)
+                canaries[member.name] += len(waits)
         opened = open_clusters(assessment, pool, state)
         readings = PoolReadings(fleet, pool, assessment, state, opened, stranding[name], runners or {}, canaries)
         records[name] = _record(readings, before.get(name, UNKNOWN_JOBS), reruns[name])

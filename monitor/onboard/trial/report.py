@@ -15,6 +15,7 @@ CLAIMS = {
     Assumption.PATCH: "A group can be opened to all repositories and closed again, with its settings intact",
     Assumption.JOBS_FOLLOW: "Access list changes take effect within a minute",
     Assumption.QUEUED_JOBS_MOVE: "Queued jobs reach a group that opens later, within a minute",
+    Assumption.NEW_JOB_WAKES: "Queued jobs reach an idle scale set at the latest when a new job is queued for it",
     Assumption.CAPACITY: "GitHub stops assigning jobs at a scale set's capacity",
     Assumption.ASSIGNED_JOBS_STAY: "An assigned job stays with its scale set when the group closes",
     Assumption.RERUN: "A force-cancelled run can be re-run, and reaches the other scale set",
@@ -34,8 +35,11 @@ _CONSEQUENCES = {
         "use gate: runs-on-variable (arc-monitor setup --layout variable)."
     ),
     Assumption.QUEUED_JOBS_MOVE: (
-        "A standby won't promptly get the {pools} jobs that were queued before it opened. Keep all clusters open with "
-        f"{_ACTIVE_ACTIVE}."
+        "A standby won't promptly get the {pools} jobs that were queued before it opened. If a new job wakes it, "
+        f"canary_workflow covers that in mode auto. Otherwise keep all clusters open with {_ACTIVE_ACTIVE}."
+    ),
+    Assumption.NEW_JOB_WAKES: (
+        "A canary job won't move older {pools} jobs to a standby, so they must be re-run. Set rescue: auto."
     ),
     Assumption.CAPACITY: (
         "A full cluster keeps getting {pools} jobs, so opening a standby won't shorten its queue. Set overflow: "

@@ -7,8 +7,9 @@ counts only if that scale set has room, and the job is still queued afterwards.
 from collections.abc import Callable
 from typing import TypeAlias
 
+from monitor.decide.canaries import TRIES
 from monitor.model.errors import Conflict, Permanent, Transient, Unauthorised
-from monitor.model.text import duration, full_stop
+from monitor.model.text import count, duration, full_stop
 from monitor.model.trial import Assumption
 from monitor.onboard.trial.scratch import TIMEOUT, Scratch, ScratchGroup
 
@@ -128,13 +129,14 @@ class RoutingTrial:
         """Open the other group; return the run that its scale set then holds, or None if it gets none."""
         self._progress("Opening the second group and waiting for the queued job.")
         took, held = await self._moves(queued, group), queued
-        if took is None:
-            await self._discard(queued)
-            held = await self._start()
-            if await self._arrives(held, TIMEOUT, group) is None:
-                evidence = f"No job reached a group within {duration(2 * TIMEOUT)} of opening it."
-                self._note(Assumption.JOBS_FOLLOW, False, evidence)
-                return None
+        if took is not None:
+            self._note(Assumption.NEW_JOB_WAKES, True, "The queued job arrived without a new one.")
+        elif (woken := await self._wake(group, queued)) is None:
+            evidence = f"No job reached a group within {duration(2 * TIMEOUT)} of opening it."
+            self._note(Assumption.JOBS_FOLLOW, False, evidence)
+            return None
+        else:
+            held = woken
         closing, quick = f"Closing took effect within {duration(closed_after)}", closed_after <= FOLLOW_WITHIN
         if took is not None and took <= FOLLOW_WITHIN:
             self._note(Assumption.JOBS_FOLLOW, quick, f"{closing}, and opening within {duration(took)}.")
@@ -143,6 +145,27 @@ class RoutingTrial:
             self._note(Assumption.JOBS_FOLLOW, None if quick else False, evidence)
         self._note_move("A job that was queued while no group was open", took)
         return held
+
+    async def _wake(self, group: ScratchGroup, queued: int) -> int | None:
+        """Send new jobs after one that stays queued, as the daemon does. Return the result of ``_open``."""
+        self._progress("Sending new jobs, to see whether they wake the scale set for the queued one.")
+
+        async def got_a_job() -> bool:
+            return any(group.assigned_at(run_id) is not None for run_id in (queued, new))
+
+        for sent in range(1, TRIES + 1):
+            new = await self._start()
+            await self._scratch.until(got_a_job, TIMEOUT)
+            if not await got_a_job():
+                return None
+            await self._discard(new)  # the scale set has room for only one
+            if await self._arrives(queued, self._kept_out_after, group) is not None:
+                self._note(Assumption.NEW_JOB_WAKES, True, f"The queued job arrived after {count(sent, 'new job')}.")
+                return queued
+        self._note(Assumption.NEW_JOB_WAKES, False, f"{TRIES} new jobs arrived, and the older one stayed queued.")
+        await self._discard(queued)
+        new = await self._start()
+        return None if await self._arrives(new, TIMEOUT, group) is None else new
 
     def _note_move(self, job: str, took: float | None) -> None:
         if took is None:

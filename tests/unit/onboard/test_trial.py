@@ -97,7 +97,7 @@ def test_every_assumption_is_confirmed_and_nothing_is_left(here, tmp_path, monke
     github = GitHub(tmp_path, monkeypatch, url)
     own = [f"/runner-groups/{group.id}" for group in github.github.groups.all()]
     result = here("trial", "--yes")
-    assert (result.code, result.out.count("- **confirmed**")) == (Exit.OK, 9), result.out
+    assert (result.code, result.out.count("- **confirmed**")) == (Exit.OK, 10), result.out
     assert "acme" not in result.out
     assert {job.pinned for job in github.world.jobs.all()} == {""}
     assert github.state() == github.at_start
@@ -154,7 +154,8 @@ CONTRADICTIONS = {
     "PATCH loses a flag": ("patch", forget_flags, "Use selected repositories for linux"),
     "late routing": ("jobs-follow queued-jobs-move", lag(100.0), "Set mode: propose"),
     "very late routing": ("jobs-follow", lag(900.0), "--layout variable"),
-    "queued jobs stay": ("queued-jobs-move", deviate(Deviation.ASSIGNS_ONCE), "--layout active-active"),
+    "queued jobs need a new one": ("queued-jobs-move", deviate(Deviation.NEEDS_WAKING), "canary_workflow covers"),
+    "queued jobs stay": ("queued-jobs-move new-job-wakes", deviate(Deviation.ASSIGNS_ONCE), "--layout active-active"),
     "queued jobs fail": ("queued-jobs-move", fail_unroutable_jobs, "--layout active-active"),
     "no capacity": ("capacity", deviate(Deviation.IGNORES_CAPACITY), "Set overflow: on-failure"),
     "assigned jobs move": ("assigned-jobs-stay", deviate(Deviation.REASSIGNS), "set rescue: manual"),
