@@ -24,7 +24,7 @@ from monitor.model.losses import LostJobs
 from monitor.model.ports import Jobs, Store
 from monitor.model.request import Request, Verb
 from monitor.model.rescue import AUTOMATIC, owed_runs
-from monitor.model.runs import RunJobs, RunQuery
+from monitor.model.runs import Cancellation, RunJobs, RunQuery
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import DAEMON, HistoryEntry
 from monitor.model.text import HOUR, full_stop
@@ -42,7 +42,7 @@ AT_ONCE = 5
 MOST_CHECKS = 200
 """Most readings in an hour of runs that will not be re-run. Each takes two requests."""
 
-CancelledOnPurpose = Callable[[str, str, int], Awaitable[bool | None]]
+CancelledOnPurpose = Callable[[str, str, int], Awaitable[Cancellation]]
 """Returns for a connection, a repository and a job id whether the job was cancelled on purpose; None if unknown."""
 
 

@@ -3,18 +3,21 @@
 The progress of a run is stored in the request before anything is sent, so a new leader continues from there. The run is
 read right before each write. Each cycle handles only a few runs, so that it does not delay a switch.
 
-An ordinary cancellation would start the jobs that have ``always()`` or ``cancelled()``, such as a rollback.
+An ordinary cancellation would start the jobs that have ``always()`` or ``cancelled()``, such as a rollback. So only
+a repeatable run gets one, and only if GitHub refuses the force-cancel.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
 import structlog
 
 from monitor.act.gate_writer import Guard
+from monitor.act.rerun_access import RerunAccess
 from monitor.decide.rescue_rules import IN_PROGRESS, NEWER_RUN
 from monitor.decide.rescue_steps import (
+    FORCE_AFTER,
     Write,
     after_giving_up,
     after_write,
@@ -23,7 +26,7 @@ from monitor.decide.rescue_steps import (
     next_step,
     not_cancelled,
 )
-from monitor.model.errors import Conflict, MonitorError, Transient
+from monitor.model.errors import Conflict, MonitorError, Permanent, Transient
 from monitor.model.ports import Clock, Jobs, Store
 from monitor.model.request import Request, RequestState
 from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, is_rescue, owed_runs, runs_of, with_runs
@@ -73,6 +76,7 @@ class Rescue:
         self._clock = clock
         self._max_age = max(max_age, TIME_LIMIT)
         self._read_after: dict[tuple[str, int], float] = {}
+        self._access = RerunAccess(store, clock)
         self.ended = 0
 
     async def begin(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
@@ -89,6 +93,10 @@ class Rescue:
     async def open_requests(self) -> list[Request]:
         """Return the rescues in progress. Raises Transient if the store can't be read."""
         return list(filter(is_rescue, await self._store.open_requests()))
+
+    async def obstacles(self) -> dict[str, str]:
+        """Return by case-folded repository why none of its runs is cancelled. Raises Transient as ``open_requests``."""
+        return await self._access.obstacles(debt.run for debt in owed_runs(await self.open_requests()))
 
     async def go_on(self, request: Request, objection: Objection = lambda _: "", *, held: bool = False) -> Request:
         """Advance a few runs; answer the request once no re-run is pending.
@@ -163,19 +171,31 @@ class Rescue:
 
     async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection, *, held: bool) -> None:
         """Change ``runs`` in place. New runs get separate turns, so a failing run does not hold up the others."""
-        new = [] if held else self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]
+        cancels = any(not run.over and run.stage is not RescueStage.RERUNNING for run in runs)
+        owed = owed_runs(await self.open_requests() if cancels else ())
+        elsewhere = [debt.run for debt in owed if debt.request != request.id and not debt.run.given_up]
+        obstacles = await self._access.obstacles([*runs, *elsewhere]) if cancels else {}
+
+        def obstacle(run: RescuedRun) -> str:
+            return obstacles.get(run.repository.casefold(), "") if run.needs_both_writes else ""
+
+        def waits(run: RescuedRun) -> bool:
+            return self._access.must_wait(run, [*runs, *elsewhere])
+
         # A second request could repeat a write that GitHub has not answered and still carries out.
-        owed = (debt.run for debt in owed_runs(await self.open_requests() if new else ()))
-        taken = {(run.key, run.attempt) for run in owed if not run.given_up}
-        for index in new:
-            if (runs[index].key, runs[index].attempt) in taken:
-                runs[index] = not_cancelled(runs[index], IN_PROGRESS)
-            else:
+        taken, turns = {(run.key, run.attempt) for run in elsewhere}, AT_ONCE
+        for index in [] if held else self._due(request, runs, lambda run: not run.sent):
+            run = runs[index]
+            if why := IN_PROGRESS if (run.key, run.attempt) in taken else obstacle(run):
+                runs[index] = not_cancelled(run, why)
+            elif turns and not waits(run):
+                turns -= 1
                 # A job that starts between the read and the cancellation is lost, so the pause comes before the read.
-                await self._jobs.pause_before_write(runs[index].connection)
+                await self._jobs.pause_before_write(run.connection)
                 await self._step(request, runs, index, objection)
         for index in self._due(request, runs, lambda run: run.sent and not run.queued)[: 2 * AT_ONCE]:
-            await self._step(request, runs, index, objection)
+            may_cancel = not obstacle(runs[index]) and not waits(runs[index])
+            await self._step(request, runs, index, objection if may_cancel else lambda _: "it is not its turn")
         queued = self._due(request, runs, lambda run: run.queued)[: 2 * AT_ONCE]
         for index, run in zip(queued, await gather_all(self._watch(request, runs[at]) for at in queued), strict=True):
             runs[index] = run
@@ -221,24 +241,36 @@ class Rescue:
             return
         runs[index] = before_write(run, step, found, self._clock.now())
         await self._store.answer(with_runs(request, runs))
-        runs[index] = await self._send(runs[index], step, found) if await self._may_send() else run
+        if not await self._may_send():
+            runs[index] = run
+        elif step is Write.CANCEL:
+            runs[index] = await self._cancel(runs[index])
+        else:
+            runs[index] = await self._rerun(runs[index], found)
         if runs[index].queued:
             self._read_later(request, run, LONGEST_PAUSE / 4)
 
-    async def _send(self, run: RescuedRun, write: Write, found: RunJobs) -> RescuedRun:
-        try:
-            if write is Write.CANCEL:
-                await self._jobs.cancel(run.connection, run.repository, run.id, force=True)
-            elif run.singly:
-                await self._jobs.rerun_job(run.connection, run.repository, job_to_rerun(run, found).id)
-            else:
-                # Jobs that have succeeded keep their results.
-                begun = any(job.started_at is not None for job in found.jobs)
-                await self._jobs.rerun(run.connection, run.repository, run.id, failed=begun)
-        except MonitorError as error:
-            log.warning("failed to cancel or re-run a run", run=str(run), stage=str(run.stage), reason=str(error))
-            return after_write(run, error, self._clock.now())
-        return after_write(run, None, self._clock.now())
+    async def _cancel(self, run: RescuedRun) -> RescuedRun:
+        error = await _error_of(run, self._jobs.cancel(run.connection, run.repository, run.id, force=True))
+        if isinstance(error, Conflict | Permanent):
+            # GitHub's manual offers the force-cancel only for a run that has ignored an ordinary cancellation.
+            first, run = not run.force_refused, replace(run, force_refused=True)
+            if run.repeatable and await self._may_send():
+                error = await _error_of(run, self._jobs.cancel(run.connection, run.repository, run.id))
+                if first and error is None:
+                    run = replace(run, retry_at=self._clock.now() + FORCE_AFTER)
+        return after_write(run, error, self._clock.now())
+
+    async def _rerun(self, run: RescuedRun, found: RunJobs) -> RescuedRun:
+        if run.singly:
+            write = self._jobs.rerun_job(run.connection, run.repository, job_to_rerun(run, found).id)
+        else:
+            # Jobs that have succeeded keep their results.
+            begun = any(job.started_at is not None for job in found.jobs)
+            write = self._jobs.rerun(run.connection, run.repository, run.id, failed=begun)
+        error = await _error_of(run, write)
+        await self._access.note(run, error)
+        return after_write(run, error, self._clock.now())
 
     async def _may_send(self) -> bool:
         try:
@@ -246,6 +278,16 @@ class Rescue:
         except MonitorError:
             return False
         return True
+
+
+async def _error_of(run: RescuedRun, write: Awaitable[str]) -> MonitorError | None:
+    """Send a request; return its error, or None if GitHub has accepted it."""
+    try:
+        await write
+    except MonitorError as error:
+        log.warning("failed to cancel or re-run a run", run=str(run), stage=str(run.stage), reason=str(error))
+        return error
+    return None
 
 
 def _unless_given_up(run: RescuedRun, objection: Objection, *, late: bool, expired: bool) -> RescuedRun:

@@ -22,7 +22,6 @@ from monitor.decide.stranded_jobs import (
     members_of,
     search_due,
     shut_members,
-    strands,
     unsettled,
     worth_storing,
 )
@@ -88,7 +87,7 @@ class StrandedJobFollowUp:
     def update(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
         """Record the data of a finished cycle; they are kept only while there is a switch to follow."""
         self._search.usage.update(self._fleet, snapshot, assessment, situation)
-        self._latest = (assessment, situation) if leads and any(map(strands, situation.intents)) else None
+        self._latest = (assessment, situation) if leads and any(map(shut_members, situation.intents)) else None
 
     async def look(self) -> None:
         """Search for stranded jobs if due. Errors of GitHub, clusters or the store do not raise."""
@@ -134,7 +133,8 @@ class StrandedJobFollowUp:
         for intent in switches:
             await self._load_rescues(intent, evidence)
         requests = [request for intent in switches for request in self._progress[intent.id].rescues]
-        past = self._search.usage.rescues = PastRescues.of([*requests, *await self._rescue.open_requests()])
+        past = PastRescues.of([*requests, *await self._rescue.open_requests()], await self._rescue.obstacles())
+        self._search.usage.rescues = past
         members = {intent.id: members_of(intent, evidence) for intent in switches}
         found, repositories = Found(), dict[str, list[str]]()
         for connection in sorted({member.gate.connection for own in members.values() for member in own}):

@@ -8,12 +8,14 @@ from monitor.assess.conflict import unexplained_conflict_since
 from monitor.assess.evidence import overdue, stalled
 from monitor.assess.runner_facts import assigned_without_runners, last_worked, serves
 from monitor.assess.view import ClusterView, MemberView, View
-from monitor.model.flow import OFFLINE_WITHIN
 from monitor.model.kubernetes import ExitCause
 from monitor.model.service import Service
 from monitor.model.signal import Answer, Path
 from monitor.model.text import count, span
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Trait
+
+_LISTED_ONLINE_FOR = 330.0
+"""Seconds for which a runner that GitHub lists as online may be dead. It is usually a minute, but not documented."""
 
 
 def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
@@ -166,7 +168,7 @@ def may_be_down(view: View, cluster: ClusterView) -> bool:
         return False
     if any(lost_runners(member, timing.freshness) for member in members):
         return True
-    return api_down.lasted < OFFLINE_WITHIN and any(map(still_online, members))
+    return api_down.lasted < _LISTED_ONLINE_FOR and any(map(still_online, members))
 
 
 _UNHEALTHY = (Health.DEGRADED, Health.FAILED)

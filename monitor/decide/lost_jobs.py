@@ -16,7 +16,7 @@ from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.github import Job, Run
 from monitor.model.losses import LossState, LostJobs, RunnerLoss
 from monitor.model.rescue import RescuedRun
-from monitor.model.runs import TAG, RunJobs
+from monitor.model.runs import TAG, Cancellation, RunJobs
 from monitor.model.settings import RescueSettings
 from monitor.model.signal import not_before
 from monitor.model.switch import place_of
@@ -102,26 +102,27 @@ def losing_pool(lost: LostRun, fleet: Fleet, assessment: Assessment, situation: 
 
 
 def obstacle(
-    lost: LostRun, run: RunJobs, on_purpose: Mapping[int, bool | None], settings: RescueSettings, now: float
+    lost: LostRun, run: RunJobs, on_purpose: Mapping[int, Cancellation], settings: RescueSettings, now: float
 ) -> str:
     """Return why an ended run with lost jobs is not re-run, as a clause that follows "because"; empty if it is.
 
     Args:
         lost: the losses that await their re-run.
         run: as it was just read.
-        on_purpose: by the id of each lost job that ended as cancelled, whether GitHub says that a user, a newer run or
-            a timeout did that; None if that can't be read.
+        on_purpose: by the id of each lost job that ended as cancelled, what GitHub says about that.
         settings: the limits of re-runs.
         now: current time.
     """
     jobs = lost.jobs_in(run)
     lost_at = {loss.runner: loss.at for loss in lost.losses}
-    if any(on_purpose.values()) or _cancelled(lost, run):
+    if Cancellation.ON_PURPOSE in on_purpose.values() or _cancelled(lost, run):
         return "it was cancelled or timed out"
+    if Cancellation.UNRECOGNISED in on_purpose.values():
+        return "it may have been cancelled on purpose. Check the job's annotations"
     if any(not not_before(_ended(job), lost_at[job.runner]) for job in jobs):
         return "its job had ended before it lost its runner"
     by_fail_fast = _stopped_by(_failed(run.jobs), run)
-    unexplained = (job for job in jobs if on_purpose.get(job.id, False) is None and job not in by_fail_fast)
+    unexplained = (job for job in jobs if on_purpose.get(job.id) is Cancellation.UNREADABLE and job not in by_fail_fast)
     if not all(_ends_like_a_loss(_ended(job) - lost_at[job.runner]) for job in unexplained):
         return "it may have been cancelled on purpose. With the permission Checks: read, arc-monitor can tell"
     if run.attempt > MOST_RERUNS:

@@ -26,8 +26,8 @@ from monitor.model.verdict import BlockCode, Health
 MOST_TRIES = 3
 """How often the daemon re-runs one job after a switch. GitHub may assign a re-run to the closed member once more."""
 
-RETRY_AFTER = 90.0
-"""Seconds before the second try; twice as long before the third."""
+RETRY_AFTER = 120.0
+"""Seconds before the second try; twice as long before the third, which so outlasts a routing delay of 5 minutes."""
 
 LISTED = frozenset({StrandingState.YES, StrandingState.PROBABLY, StrandingState.LOST, StrandingState.ENDED})
 """States of the jobs that count as stranded."""
@@ -40,9 +40,13 @@ class PastRescues:
 
     Args:
         entries: each with the time at which its rescue began, oldest first.
+        obstacles: by case-folded repository, why GitHub's answers forbid cancelling more of its runs.
     """
 
-    def __init__(self, entries: Iterable[tuple[float, RescuedRun]] = ()) -> None:
+    def __init__(
+        self, entries: Iterable[tuple[float, RescuedRun]] = (), obstacles: Mapping[str, str] | None = None
+    ) -> None:
+        self.obstacles = obstacles or {}
         self._by_run: dict[Run, list[tuple[float, RescuedRun]]] = defaultdict(list)
         self._last_sent: dict[Run, RescuedRun] = {}
         for at, run in entries:
@@ -52,14 +56,15 @@ class PastRescues:
                 self._by_run[run.key].append((at, run))
 
     @classmethod
-    def of(cls, requests: Iterable[Request]) -> "PastRescues":
+    def of(cls, requests: Iterable[Request], obstacles: Mapping[str, str] | None = None) -> "PastRescues":
         """Return the runs of these requests. Runs of a request that an operator has withdrawn need no re-run."""
-        return cls(
+        entries = (
             (request.at, replace(run.closed(""), sent=False) if request.state is RequestState.REFUSED else run)
             for request in sorted({request.id: request for request in requests}.values(), key=lambda one: one.at)
             for run in runs_of(request)
             if not run.lost
         )
+        return cls(entries, obstacles)
 
     @property
     def runs(self) -> Collection[Run]:
@@ -85,6 +90,10 @@ class PastRescues:
         if last.over:
             return last.why_left
         return last.error if last.writes > 1 and not last.accepted else ""
+
+    def force_refused(self, run: Run) -> bool:
+        """Return whether GitHub has refused to force-cancel a run."""
+        return any(entry.force_refused for _, entry in self._by_run.get(run, ()))
 
     def tries(self, run: Run, job: str) -> list[float]:
         """Return when the daemon tried to re-run a job."""
@@ -288,6 +297,7 @@ class _StrandedRun:
             or rules.held_job(run, repeatable=self._repeatable)
             or ("" if self._repeatable else rules.repeats_job(run, self._stranded))
             or next(filter(None, misfits), "")
+            or ("" if run.conclusion else self._past.obstacles.get(run.repository.casefold(), ""))
         )
 
     def _passing_obstacle(self) -> str:
@@ -424,6 +434,7 @@ class _StrandedRun:
             cancel_only=self._run.event in CANT_BE_RERUN,
             deferred=deferred,
             whole=self._whole,
+            force_refused=self._past.force_refused(self._run.key),
             started=not self._needed,
             only_unlisted=not unsafe and self._unlisted(automatic=automatic),
         )
@@ -448,6 +459,8 @@ class _StrandedRun:
             sentences.append("Its label may come from an earlier job, so jobs that have succeeded must run again too.")
         if failure := self._past.failure(self._run.key):
             sentences.append(f"The automatic re-run failed. {failure}")
+        if self._past.force_refused(self._run.key) and not self._run.conclusion:
+            sentences.append("It needs an ordinary cancellation first, which starts jobs with always() or cancelled().")
         if deferred and BlockCode.GITHUB_UNWELL in self._blocks:
             sentences.append("The automatic re-run is on hold while GitHub has problems.")
         elif deferred and not self._passing_obstacle():

@@ -8,7 +8,7 @@ from dataclasses import replace
 from enum import Enum, auto
 
 from monitor.decide.rescue_rules import JOB_STARTED, active_job, held_job
-from monitor.model.errors import MonitorError, Transient
+from monitor.model.errors import MonitorError, Transient, Unauthorised
 from monitor.model.github import Job
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.runs import RunJobs, never_ran
@@ -19,6 +19,18 @@ FIRST_WAIT = 90.0
 """Seconds before a request is repeated. GitHub may still carry out one that got no response."""
 
 LONGEST_WAIT = 300.0
+
+FORCE_AFTER = 15.0
+"""Seconds after an ordinary cancellation at which a run that goes on is force-cancelled."""
+
+CANCELLED_WITHIN = 360.0
+"""Seconds in which a cancellation takes effect. GitHub gives a job's runner five minutes to stop."""
+
+_SEEN_WITHIN = 10.0
+"""Seconds in which a run usually shows that GitHub has cancelled it despite an error."""
+
+_ONLY_THIS_RUN = ("already running", "cannot be retried")
+"""GitHub's words in a 403 that is about the state of a run, and not about permissions."""
 
 
 class Write(Enum):
@@ -82,8 +94,34 @@ def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> R
         accepted=False,
         since=run.since or now,
         writes=writes,
-        retry_at=now + min(FIRST_WAIT * writes, LONGEST_WAIT),
+        retry_at=now + _wait_after(writes),
     )
+
+
+def _wait_after(writes: int) -> float:
+    return min(FIRST_WAIT * writes, LONGEST_WAIT)
+
+
+def awaits_rerun(run: RescuedRun, now: float) -> bool:
+    """Return whether a run was cancelled, and has yet to show whether its repository allows re-runs."""
+    if run.over or run.queued or run.unretriable or not (run.sent and run.needs_both_writes):
+        return False
+    if run.stage is RescueStage.RERUNNING:
+        return True
+    # Some runs can't be cancelled at all. They must not hold up the others for good.
+    since_write = now - (run.retry_at - _wait_after(run.writes))
+    if not run.accepted:
+        return since_write < _SEEN_WITHIN
+    return since_write <= FIRST_WAIT or now - run.since < CANCELLED_WITHIN
+
+
+def forbids_reruns(error: MonitorError) -> bool:
+    """Return whether a re-run was refused for lack of permission."""
+    return isinstance(error, Unauthorised) and error.status == 403 and not _about_one_run(error)
+
+
+def _about_one_run(error: MonitorError) -> bool:
+    return any(words in str(error) for words in _ONLY_THIS_RUN)
 
 
 def _with_side_effects(run: RescuedRun, write: Write, found: RunJobs) -> RescuedRun:
@@ -115,7 +153,7 @@ def after_write(run: RescuedRun, error: MonitorError | None, now: float) -> Resc
         return replace(run, error=full_stop(error), retry_at=retry_at)
     if run.writes == 1 and (run.stage is RescueStage.CANCELLING or run.ended):
         return replace(run, sent=False).left(full_stop(error))  # refused, so the run is unchanged
-    return replace(run, error=full_stop(error))
+    return replace(run, error=full_stop(error), unretriable=_about_one_run(error))
 
 
 def job_to_rerun(run: RescuedRun, found: RunJobs) -> Job:

@@ -32,7 +32,7 @@ def strands(intent: Intent) -> bool:
         return False
     if intent.course is Course.VISIT:
         return intent.outcome is Outcome.INCOMPLETE
-    return not intent.kind.routine or intent.swallowed or intent.kind is SwitchKind.SHED
+    return not intent.kind.routine or intent.swallowed or intent.kind is SwitchKind.SHED or intent.stranded is not None
 
 
 def shut_members(intent: Intent) -> frozenset[str]:
@@ -71,13 +71,25 @@ def conclusive_at(intent: Intent, evidence: StrandingEvidence) -> float:
 def unsettled(intent: Intent, evidence: StrandingEvidence) -> bool:
     """Return whether a switch has stranded jobs, or may have some that were not found yet."""
     if not strands(intent):
-        return False
+        return intent.kind is SwitchKind.OVERFLOW_END and _kept_a_job(intent, evidence)
     last = intent.stranded
     if last is None or last.standing or last.undecided:
         return True
     return last.at < conclusive_at(intent, evidence) or (
         last.partial and last.at < closed_at(intent, evidence) + RETRIED_FOR
     )
+
+
+def _kept_a_job(intent: Intent, evidence: StrandingEvidence) -> bool:
+    """Return whether a healthy standby still has a waiting job long after its overflow ended.
+
+    Overflows are frequent and should strand nothing, so only this starts a search. But GitHub does not document that an
+    assigned job still starts once its group is closed.
+    """
+    if not evidence.fleet.thresholds.queue_age <= evidence.now - intent.created_at < RETRIED_FOR:
+        return False
+    holders, at = map(evidence.holding, members_of(intent, evidence)), closed_at(intent, evidence)
+    return any(holder.closed_at == at and holder.demand and holder.demand.waiting for holder in holders)
 
 
 def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float | None) -> bool:

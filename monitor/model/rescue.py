@@ -55,6 +55,8 @@ class RescuedRun:
         interrupted: names of the jobs that were running when it was cancelled.
         repeated: names of the other jobs that had started and run again: they had failed, or lost their runner.
         given_up: whether it was cancelled and then left without a re-run. It is watched until someone re-runs it.
+        force_refused: whether GitHub has refused to force-cancel it.
+        unretriable: whether GitHub has refused its re-run for a reason that concerns only this run.
     """
 
     connection: str
@@ -82,6 +84,8 @@ class RescuedRun:
     interrupted: tuple[str, ...] = ()
     repeated: tuple[str, ...] = ()
     given_up: bool = False
+    force_refused: bool = False
+    unretriable: bool = False
 
     def __str__(self) -> str:
         return f"{self.repository}#{self.id}"
@@ -95,6 +99,11 @@ class RescuedRun:
     def over(self) -> bool:
         """Whether no more requests are sent for it."""
         return self.stage in {RescueStage.RESCUED, RescueStage.LEFT}
+
+    @property
+    def needs_both_writes(self) -> bool:
+        """Whether it has to be cancelled and re-run, so that a refused re-run leaves it worse off."""
+        return not (self.ended or self.lost or self.superseded)
 
     @property
     def pools(self) -> list[str]:
@@ -145,11 +154,11 @@ class RescuedRun:
         """Shell command that finishes the rescue."""
         place = self.place or self.repository
         if self.superseded:
-            return cancel_line(place, self.id)
+            return cancel_line(place, self.id, force_refused=self.force_refused)
         if self.singly:
             return view_line(place, self.id)  # the id of the job to re-run is not stored
         cancelled = self.ended or self.stage is RescueStage.CANCELLED or self.stage is RescueStage.RERUNNING
-        return free_line(place, self.id, cancelled=cancelled and not self.queued)
+        return free_line(place, self.id, cancelled=cancelled and not self.queued, force_refused=self.force_refused)
 
     def closed(self, result: str, stage: RescueStage = RescueStage.LEFT) -> "RescuedRun":
         """Return the run with its final result."""
@@ -187,7 +196,7 @@ _STATES = {
 _DETAILS = (
     "attempt", "jobs", "members", "ended", "singly", "examined", "sent",
     "since", "tag", "superseded", "writes", "retry_at", "accepted", "error", "lost",
-    "repeatable", "interrupted", "repeated", "given_up",
+    "repeatable", "interrupted", "repeated", "given_up", "force_refused", "unretriable",
 )  # fmt: skip
 
 

@@ -46,6 +46,19 @@ def event_risk(event: str) -> str:
     return _RISKS.get(event) or f"its event is {event or 'unknown'}, and a re-run could repeat or undo newer work"
 
 
+class Cancellation(Enum):
+    """Why a job was cancelled, according to its annotations.
+
+    ON_PURPOSE: by a user, a newer run or a timeout. INCIDENTAL: by its runner's end, or a failed job of its matrix.
+    UNRECOGNISED: they say something else, or nothing. UNREADABLE: the credentials may not read them.
+    """
+
+    ON_PURPOSE = auto()
+    INCIDENTAL = auto()
+    UNRECOGNISED = auto()
+    UNREADABLE = auto()
+
+
 class NewerRun(Enum):
     """What a newer run means for a run: it does or may replace it, and does or may wait for its concurrency group."""
 

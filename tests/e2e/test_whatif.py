@@ -65,7 +65,7 @@ def test_blocks_are_reported(past: Past, faults: tuple[str, ...], block: BlockCo
 
 def test_required_approval_is_reported(past: Past) -> None:
     decisions = predicted(past, f"cluster={HOME}:overloaded")
-    asked = next(decision for decision in decisions if decision.kind is DecisionKind.PROPOSE)
+    asked = [decision for decision in decisions if decision.kind is DecisionKind.PROPOSE][-1]
     assert (asked.code, [block.code for block in asked.blocks]) == ("ControlPlaneOverloaded", [BlockCode.ASK_FIRST])
     assert all(decision.kind is not DecisionKind.SWITCH for decision in decisions)
 

@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from statistics import median
 from typing import Any, TypeVar
 
-from monitor.model.errors import MonitorError, Transient
+from monitor.model.errors import Conflict, MonitorError, Transient
 from monitor.model.github import Job, Run
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
@@ -41,6 +41,9 @@ LISTED_AT_MOST = 1000
 MOST_SEARCHES = 5
 """Searches for the runs of one repository and status; each continues where the previous one ended."""
 
+MOST_PAGES_BACK = 5
+"""Pages of a repository's runs that are read to find one that the list of its branch lacks."""
+
 MOST_NEWER = 10
 """Most runs that are read although they are too new to be stranded."""
 
@@ -63,13 +66,37 @@ async def read_run(client: GitHubClient, run: Run, *, fresh: bool = True) -> Run
 
 
 async def read_newer_run(client: GitHubClient, run: Run, *, tag: bool) -> NewerRun:
-    """Return what the newest runs of its branch mean for a run, without any cache; for a tag, those of all tags."""
+    """Return what the newest runs mean for a run, without any cache. Raises as ``_newer_run``."""
     entry = (await client.get(run_path(*run), fresh=True, shape=RunEntry)).data
     tags = await read_tags(client, repository_path(run[0])) if tag else Tags(complete=True)
-    branch = "" if tag else entry.head_branch or ""
-    query = {"exclude_pull_requests": "true", "per_page": str(PER_PAGE)} | ({"branch": branch} if branch else {})
-    page = await client.get(runs_path(run[0]), query, fresh=True, shape=RunPage)
-    return newer_run(entry, page.data.workflow_runs, tags)
+    return await _newer_run(client, run[0], entry, tags, fresh=True)
+
+
+async def _newer_run(client: GitHubClient, repository: str, run: RunEntry, tags: Tags, *, fresh: bool) -> NewerRun:
+    """Return what the newest runs of its branch and of its repository mean for a run.
+
+    The list of a branch goes further back, but GitHub may serve it from a stale index (huggingface/transformers#48374).
+
+    Raises:
+        Conflict: the lists lack the run itself, so they may lack a newer one too.
+        MonitorError: as ``GitHubClient.get``.
+    """
+
+    async def listed(**more: str | int) -> dict[int, RunEntry]:
+        query = {"exclude_pull_requests": "true", "per_page": PER_PAGE, **more}
+        page = await client.get(runs_path(repository), query, fresh=fresh, shape=RunPage)
+        return {other.id: other for other in page.data.workflow_runs}
+
+    others = await listed(branch=run.head_branch) if run.head_branch else {}
+    for number in range(1, MOST_PAGES_BACK + 1):
+        newest = await listed(page=number)
+        others |= newest
+        if run.id in others or len(newest) < PER_PAGE:
+            break
+    newer = newer_run(run, others.values(), tags)
+    if run.id not in others and newer in {NewerRun.NONE, NewerRun.MAY_WAIT}:
+        raise Conflict(f"GitHub's lists of runs lack {repository}#{run.id}, so a newer run can't be ruled out")
+    return newer
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,7 +250,12 @@ async def _with_jobs(client: GitHubClient, run: Run, listing: _Listing | None) -
         jobs = await read_latest_jobs(client, jobs_path(*run))
     others, tags = listing.runs.values(), listing.tags
     found = _run_jobs(run[0], entry, jobs, client.skew)
-    return replace(found, event=event_of(entry, others, tags), newer=newer_run(entry, others, tags))
+    newer = newer_run(entry, others, tags)
+    # A run must not be cancelled if the check before its re-run is going to fail.
+    if entry.id not in listing.runs and not found.conclusion:
+        async with client.in_bulk:
+            newer = await _newer_run(client, run[0], entry, tags, fresh=False)
+    return replace(found, event=event_of(entry, others, tags), newer=newer)
 
 
 def _run_jobs(repository: str, run: RunEntry, jobs: Sequence[JobEntry], skew: float | None) -> RunJobs:

@@ -79,3 +79,15 @@ async def test_printed_commands_rerun_jobs_without_starting_or_repeating_others(
     ] * 2
     assert (beside_failure.jobs["lint"].attempt, github.runs.effects) == (1, [])
     assert (queued.attempt, queued.jobs["test"].conclusion) == (1, "cancelled")
+
+
+async def test_command_that_is_printed_after_a_refused_force_cancel_works(tmp_path):
+    outage = await Outage(tmp_path).start()
+    outage.faults.start("github_differs", behaviour="cancel-first")
+    [job] = outage.strand()
+    await outage.fail_over()
+    await outage.rig.run(60)
+    [listed] = json.loads((await ask(outage.rig, Verb.STRANDED, "")).arguments["jobs"])
+    async with shell(outage.rig) as run:
+        await run(listed["command"])
+    await outage.rig.run(120, lambda _: outage.ran_away(job))

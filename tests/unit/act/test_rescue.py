@@ -203,13 +203,13 @@ async def test_kill_switch_between_cancel_and_rerun_keeps_the_re_run_pending(tmp
     github.stubborn = set(github.status)
     await begun(stage, github)
     await turn(stage, github)
-    github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
+    github.status |= {0: "cancelled"}
     stage.stopped = "hands off"
     stage.clock.advance(TIME_LIMIT)
-    assert (len(owed_runs([await ended(stage, github)])), len(github.sent)) == (AT_ONCE, AT_ONCE)
+    assert (len(owed_runs([await ended(stage, github)])), len(github.sent)) == (1, 1)
     stage.stopped = ""
     request = await ended(stage, github)
-    assert request.answer.count("Re-run started.") == AT_ONCE
+    assert request.answer.count("Re-run started.") == 1
     assert f"gh run rerun {AT_ONCE} -R acme/web" in request.answer
 
 
@@ -226,10 +226,10 @@ async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_r
     github.stubborn = set(github.status)
     await begun(stage, github)
     request = await turn(stage, github)
-    github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
+    github.status |= {0: "cancelled"}
     for _ in range(2):
         request = await rescue(stage, stage.process(), github).go_on(request, lambda _: "linux is paused")
-    assert github.sent == [f"{verb} {number}" for verb in ("cancel", "rerun") for number in range(AT_ONCE)]
+    assert github.sent == ["cancel 0", "rerun 0"]
     assert request.answer.endswith(f"acme/web#{AT_ONCE}: Not cancelled because linux is paused.")
 
 

@@ -11,7 +11,8 @@ timeline:
 lasts: 14m
 expect:
   found:
-    - {code: ControlPlaneOverloaded, subject: eu-west, reaction: propose, within: 3m30s}
+    - {code: ClusterUnreachable, subject: eu-west, reaction: propose, within: 3m30s}
+    - {code: ControlPlaneOverloaded, subject: eu-west, reaction: propose, within: 6m}
   decided:
     - {pool: linux, kind: propose, code: ControlPlaneOverloaded, blocks: [ask-first]}
   open: [eu-west]
