@@ -551,7 +551,7 @@ class PoolSection(PolicySection):
     canary_workflow: WorkflowName | None = Field(
         default=None,
         description="Workflow in a canary repository, as REPOSITORY/FILE@REF. It is dispatched during drills, and when"
-        " no job starts within 30s of a switch opening a member. It must accept the inputs 'runner_group' and"
+        " a switch needs proof that an open member starts jobs. It must accept the inputs 'runner_group' and"
         " 'runs_on'. Requires the 'Actions: write' permission.",
         examples=["runner-canary/try-runner.yaml@main"],
     )

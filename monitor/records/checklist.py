@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from monitor.decide.canaries import lacks_canary
 from monitor.model.fleet import Mode, Order
 from monitor.model.member_name import MemberName, member_name
 from monitor.model.mute import Mute
@@ -20,9 +21,11 @@ from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
-RERUNS_PAUSED = "RerunsPaused"
+RERUNS_PAUSED, NO_CANARY = "RerunsPaused", "NoCanary"
 MUTE_IGNORED = "MuteIgnored"
-_OWN_CODES = frozenset({DRIFT, NO_FAILOVER, NOT_COUNTED, NOT_MONITORED, RERUNS_PAUSED, SOURCE_LOST, STANDBY_TOO_SMALL})
+_OWN_CODES = frozenset(
+    {DRIFT, NO_CANARY, NO_FAILOVER, NOT_COUNTED, NOT_MONITORED, RERUNS_PAUSED, SOURCE_LOST, STANDBY_TOO_SMALL}
+)
 """Codes of the items that no rule raises."""
 SOURCE_LOST_TITLE = "A job data source is unavailable"
 
@@ -189,7 +192,17 @@ def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple
         flows = [flow for member in pool.members if (flow := assessment.flows.get(member.name)) is not None]
         if any(flow.started_at for flow in flows) and all(flow.jobs.read is None for flow in flows):
             yield (NOT_COUNTED, Subject(SubjectKind.POOL, name)), _NOT_COUNTED._replace(since=now)
+        if lacks_canary(status.fleet, pool):
+            yield (NO_CANARY, Subject(SubjectKind.POOL, name)), _NO_CANARY._replace(since=now)
 
+
+_NO_CANARY = _Item(
+    "No canary workflow is set",
+    Severity.INFO,
+    "A failover waits until a new job starts in another cluster. In a quiet pool, stranded jobs can wait an hour.",
+    "Set canary_workflow for the pool. To generate the workflow, run `arc-monitor setup`",
+    0.0,
+)
 
 _NOT_COUNTED = _Item(
     "Job failures are not tracked",
