@@ -56,7 +56,7 @@ FOR_WATCHING = {
     "deployments": "read the controller's version and readiness",
     "pods": "track listener status and restarts, and find pending runner and job pods",
     "events": "count recent listener starts, diagnose pending runner pods, and find where a job ran",
-    "pods/log": "find out why a listener exited, and why the controller provides no runners",
+    "pods/log": "quote the errors of listeners, the controller, and runners that have no job",
 }
 FOR_THE_VERB_WATCH = {
     "pods": "capture the last log line of a listener that exits between polls, and see why runners are lost",

@@ -1,6 +1,6 @@
 """Add the pipeline to the findings: its evidence to those that name no cause, and a finding for each other gap.
 
-This comes after the findings are graded, and adds only context. So a gap can neither start a switch nor hold one back.
+This comes after the findings are graded, and adds only context. So a gap can't start a switch.
 """
 
 from collections import defaultdict
@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from monitor.assess.pipeline import installed_as, quotes_of
 from monitor.assess.rule import filled
+from monitor.assess.rules.capacity import ALL_BUSY
 from monitor.assess.rules.jobs import GAP_HINTS, UNEXPLAINED, explained
 from monitor.assess.rules.runners import RUNNERS_OFFLINE, RUNNERS_PENDING, SLOTS_LOST
 from monitor.assess.rules.scale_sets import SCALE_SET_MISSING
@@ -44,13 +45,15 @@ def _unreported(view: View, members: Iterable[MemberView]) -> Iterator[Finding]:
         if any(finding.code in {rule.code, SLOTS_LOST.code} for finding in view.of(member)):
             continue
         continues = (member.subject, rule.code) in view.memory.sightings
-        if explained(view, member) or not (continues or member.at - gap.since >= member.learned.queue_age):
+        lasting = continues or member.at - gap.since >= member.learned.queue_age
+        # A limit explains queued jobs, but not runners that are stuck. They may be why the limit is reached.
+        if not lasting or explained(view, member, UNEXPLAINED.code, ALL_BUSY.code):
             continue
         yield rule.finding(
             member,
             f"{gap.text} This affects {member.pool.name} in {member.member.cluster}.",
             (Evidence(member.at, Path.KUBERNETES, view.pipelines[member.name].line, context=True),),
-            health=Health.HEALTHY,
+            health=Health.DEGRADED if gap.queued_at else Health.HEALTHY,
             reaction=Reaction.ALERT,
             severity=Severity.TICKET,
             since=gap.since,
@@ -68,11 +71,9 @@ def _with_context(view: View, member: MemberView, finding: Finding) -> Finding:
     pipeline = view.pipelines[member.name]
     if finding.code == SCALE_SET_MISSING.code:
         return _with_evidence(member, finding, quotes_of(member, Step.CREATED))
-    if (gap := pipeline.gap) is None:
+    if (gap := pipeline.gap) is None or not _names_no_cause(finding):
         return finding
-    finding = replace(finding, counts=pipeline.line)
-    if not _names_no_cause(finding):
-        return finding
+    finding = replace(finding, counts=f"Pipeline in {member.member.cluster}: {pipeline.line}.")
     said = " ".join((finding.sentence, *(fact.text for fact in finding.evidence)))
     lines = [line.rstrip(".") for line in (pipeline.line, gap.sentence) if line not in said]
     # A rule may have quoted the same message, without the reason in front of it.

@@ -127,26 +127,32 @@ def _follow(
         or _not_requested(reading)
         or _first_drop(reading)
     )
-    memory = PipelineMemory(offline, idle_since, gap.step if gap else None)
+    unserved_since = (before.unserved_since or reading.at) if reading.unserved else None
+    memory = PipelineMemory(offline, idle_since, unserved_since, gap.step if gap else None)
     if gap is None:
         return reading.counts, memory
-    gap = replace(gap, quotes=quotes_of(member, gap.step), queued_at=_jobs_behind(reading, gap))
+    gap = replace(gap, quotes=quotes_of(member, gap.step), queued_at=_jobs_behind(reading, gap, unserved_since))
     if gap.queued_at:
         queued = max(queued or 0, len(gap.queued_at))
     return replace(reading.counts, queued=queued, gap=gap), memory
 
 
-def _jobs_behind(reading: _Reading, gap: PipelineGap) -> tuple[float, ...]:
+def _jobs_behind(reading: _Reading, gap: PipelineGap, unserved_since: float | None) -> tuple[float, ...]:
     """Return when the jobs were queued that wait for a runner which runs and can't take them. The flow misses those.
 
     With 3 such runners, each job starts on the runner of the third job after it. So the newest jobs are waiting.
     """
-    queue = reading.member.queue
-    if gap.step not in {Step.ONLINE, Step.BUSY} or queue is None or not reading.member.expected:
+    member, jobs = reading.member, min(reading.unserved, len(reading.stuck(gap.step)))
+    # Without a listener, the number of jobs is out of date.
+    if gap.step not in {Step.ONLINE, Step.BUSY} or not jobs or not member.expected or member.listener_down:
         return ()
-    jobs = min(reading.unserved, len(reading.stuck(gap.step)))
-    arrived = [at for at in queue.created if reading.at - at >= reading.view.fleet.delays.demand_lag]
-    return tuple(arrived[-jobs:]) if jobs else ()
+    settled = reading.at - reading.view.fleet.delays.demand_lag
+    listed = [at for at in (member.queue.created if member.queue else ()) if at <= settled][-jobs:]
+    # Beside idle runners that may be online, only GitHub's list proves that the listener's jobs exist.
+    if len(listed) == jobs or reading.stuck(Step.BUSY) or unserved_since is None:
+        return tuple(listed)
+    # Some are from other repositories. ARC has created a runner for each job when it arrived.
+    return tuple(max(at, unserved_since) for at in reading.census.newest[-jobs:]) or tuple(listed)
 
 
 def _offline_since(
@@ -229,7 +235,9 @@ def _vanishing(reading: _Reading) -> PipelineGap | None:
     sentence = (
         f"At least {len(ends)} runner pods ended without a job in the last {span(lasted)}, such as {ends[-1].name}."
     )
-    names = tuple(dict.fromkeys(end.name for end in reversed(ends)))[:_NAMED]
+    # The first one is read for evidence, and only a pod that still exists has a log.
+    alive = [runner.name for runner in reading.waiting if runner.awaits is Step.ONLINE][:1]
+    names = tuple(dict.fromkeys((*alive, *(end.name for end in reversed(ends)))))[:_NAMED]
     return PipelineGap(Step.RUNNING, ends[0].at, "runners keep exiting without a job", sentence, names)
 
 

@@ -55,6 +55,7 @@ class RunnerCensus:
         waiting: those without a job, oldest first. It is complete for up to ``MOST_WAITING`` at each step.
         vanished: the recent ones, oldest first.
         unready_nodes: the node of each runner whose node is not ready.
+        newest: when the last runners were created, also those that have ended; one for each that runs without a job.
         age: seconds since the runners were listed; 0 while they are watched.
     """
 
@@ -67,6 +68,7 @@ class RunnerCensus:
     waiting: tuple[WaitingRunner, ...] = ()
     vanished: tuple[VanishedRunner, ...] = ()
     unready_nodes: tuple[str, ...] = ()
+    newest: tuple[float, ...] = ()
     age: float = 0.0
 
 

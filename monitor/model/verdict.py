@@ -140,7 +140,7 @@ class Finding:
         cause: a few words for the first line of a notification; empty if the rule's title names the cause.
         summary: ``sentence`` without the pool and its numbers, for an incident, which counts the jobs of all its pools
             itself; empty if ``sentence`` counts no jobs.
-        counts: the line of its scale set's runner pipeline; empty unless that has a gap.
+        counts: a sentence with the counts of its scale set's runner pipeline; empty unless that has a gap.
     """
 
     code: str

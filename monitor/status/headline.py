@@ -17,8 +17,8 @@ from monitor.model.member_name import MemberName, cluster_of, member_name, pool_
 from monitor.model.records import DELAYED_AFTER, IncidentState, JobIncident
 from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.model.switch import Phase, SwitchKind
-from monitor.model.text import count, full_stop, name_list, span, span_ago
+from monitor.model.switch import Phase, Routine, SwitchKind
+from monitor.model.text import count, full_stop, name_list, quoted, span, span_ago
 from monitor.model.verdict import (
     BlockCode,
     Decision,
@@ -76,8 +76,9 @@ def headline(status: Status) -> HeadlineDoc:
     if incident is not None:
         general = _in_words_of(incident, general, status)
     found = with_coverage(with_stranded_jobs(general, status), status)
-    if (nodes := unready_nodes(status)) not in found.sentence:
-        found = structs.replace(found, sentence=f"{found.sentence} {nodes}".strip())
+    for fact in (unready_nodes(status), _closed_by_pause(status)):
+        if fact not in found.sentence:
+            found = structs.replace(found, sentence=f"{found.sentence} {fact}".strip())
     return structs.replace(found, attention=_attention(found, status))
 
 
@@ -153,6 +154,19 @@ def _with_unused(found: HeadlineDoc, decision: Decision) -> HeadlineDoc:
         sentence=found.sentence or f"No open cluster is keeping up with {decision.pool} jobs.",
         remedy=found.remedy or opening_step(decision),
     )
+
+
+def _closed_by_pause(status: Status) -> str:
+    """Return a sentence about the cluster that would open for a pool's jobs, but for a pause; empty if none would."""
+    for pause in (pause for pause in status.pauses if pause.until > status.at):
+        for decision in (one for one in status.decisions.values() if pause.pool in {"", one.pool}):
+            relief = decision.relief
+            opens = relief is not None and relief.code in {Routine.OVERFLOW, Routine.SHED_END}
+            only_paused = relief is not None and {block.code for block in relief.blocks} == {BlockCode.PAUSED}
+            if closed := decision.unused or (name_list(relief.target) if relief and opens and only_paused else ""):
+                command = f"arc-monitor unpause {quoted(pause.pool)}" if pause.pool else "arc-monitor unpause"
+                return f"{closed} could take {decision.pool} jobs, but automation is paused. To resume it: `{command}`"
+    return ""
 
 
 def _remedy(status: Status) -> str:

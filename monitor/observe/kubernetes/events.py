@@ -187,6 +187,7 @@ async def quotes(reader: Reader, namespace: str, pod: str, *, started: bool) -> 
     if part.failure is not None:
         return [Quote("pod's Events", part.failure.reason, unread=True)]
     history = sorted(part.items or (), key=lambda event: event.at)[::-1]
+    started = started or any(event.reason == "Started" for event in history[:1])
     scheduled = started or any(event.reason == "Scheduled" for event in history)
     warnings = [event for event in history if event.warning and not (scheduled and event.reason == "FailedScheduling")]
     texts = dict.fromkeys(f"{event.reason}: {event.message}" for event in warnings or ([] if started else history[:1]))

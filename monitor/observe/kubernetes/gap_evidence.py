@@ -91,8 +91,9 @@ class GapEvidenceReader:
     async def _catch(self, pod: RunnerPod) -> None:
         reader = Reader(self._transport, self._clock, asyncio.get_running_loop().time() + TIME_LIMIT)
         owner = pod.namespace, pod.scale_set
+        # The watch has just shown that it had no job, and its EphemeralRunner may be gone by now.
         log, status = await asyncio.gather(
-            _runner_log(reader, pod.namespace, pod.name), _pod_status(reader, pod.namespace, pod.name)
+            _jobless_log(reader, pod.namespace, pod.name), _pod_status(reader, pod.namespace, pod.name)
         )
         if owner in self._last_lines and (lines := [line for line in (*log, *status) if not line.unread]):
             self._last_lines[owner] = lines
@@ -136,6 +137,10 @@ async def _runner_log(reader: Reader, namespace: str, runner: str) -> list[Quote
     current = (await reader.part(query, (namespace,))).items
     if not current or current[0].has_job:
         return []
+    return await _jobless_log(reader, namespace, runner)
+
+
+async def _jobless_log(reader: Reader, namespace: str, runner: str) -> list[Quote]:
     log = await _tail(reader, namespace, runner, RUNNER_CONTAINER)
     if isinstance(log, str) and _HAS_JOB.search(log):
         return []
@@ -169,7 +174,7 @@ async def _pod_status(reader: Reader, namespace: str, pod: str) -> list[Quote]:
     return [Quote("pod status", quotable(text)) for texts in part.items or () for text in texts[:MOST_LINES]]
 
 
-def _unusual(status: api_types.PodStatus) -> Iterator[str]:
+def unusual_in(status: api_types.PodStatus) -> Iterator[str]:
     """Yield what is unusual in a pod's conditions and in any of its containers."""
     for condition in status.conditions or ():
         if (condition.type, condition.status) in {("PodScheduled", "False"), ("DisruptionTarget", "True")}:
@@ -190,4 +195,4 @@ def _joined(*parts: str | None) -> str:
     return ": ".join(filter(None, parts))
 
 
-_UNUSUAL = decode.decoder(api_types.Pod, lambda pod, _: tuple(_unusual(pod.status or api_types.PodStatus())))
+_UNUSUAL = decode.decoder(api_types.Pod, lambda pod, _: tuple(unusual_in(pod.status or api_types.PodStatus())))

@@ -25,6 +25,7 @@ VANISHED_FOR = 600.0
 """Seconds for which a runner that ended without a job is remembered."""
 
 _MOST_VANISHED = 20
+_MOST_CREATED = 50
 _ONE_EVENT = 20.0
 """Runners that end within so many seconds count once: a scale-down removes many at a time."""
 
@@ -50,6 +51,7 @@ class RunnerTracker:
         self._pods: dict[Key, RunnerPod] = {}
         self._podless_since: dict[Key, float] = {}
         self._vanished: dict[Key, deque[VanishedRunner]] = {}  # by scale set
+        self._created: dict[Key, deque[float]] = {}  # likewise
         self._listed_at = -math.inf
         self._listed: tuple[RunnerCensus, ...] | None = None
         self._sees_jobs = False
@@ -60,6 +62,8 @@ class RunnerTracker:
         before = self._runners.pop(key, None)
         if not deleted:
             self._runners[key] = runner
+        if before is None and not deleted:
+            self._created.setdefault(owner, deque(maxlen=_MOST_CREATED)).append(runner.created_at)
         if runner.has_job and not (before and before.has_job) and owner in self._vanished:
             # Jobs do start, so the runners that exited normally may have had short ones.
             kept = (end for end in self._vanished[owner] if end.failed and end.name != runner.name)
@@ -125,6 +129,7 @@ class RunnerTracker:
         by_scale_set: dict[Key, list[EphemeralRunner]] = defaultdict(list, {key: [] for key in self._vanished})
         for runner in self._runners.values():
             by_scale_set[runner.namespace, runner.scale_set].append(runner)
+        self._created = {key: times for key, times in self._created.items() if key in by_scale_set}
         return tuple(self._census_of(key, by_scale_set[key], now) for key in sorted(by_scale_set))
 
     def _census_of(self, owner: Key, runners: Iterable[EphemeralRunner], now: float) -> RunnerCensus:
@@ -145,6 +150,7 @@ class RunnerTracker:
                 named.append(entry)
         running = busy + at_step[Step.ONLINE]
         scheduled = running + at_step[Step.RUNNING] + len(nodes)
+        newest_first = sorted(self._created.get(owner, ()), reverse=True)[: at_step[Step.ONLINE]]
         return RunnerCensus(
             *owner,
             created=scheduled + at_step[Step.SCHEDULED],
@@ -155,6 +161,7 @@ class RunnerTracker:
             vanished=tuple(
                 end for end in self._vanished.get(owner, ()) if _NAMED_WITHIN <= now - end.at < VANISHED_FOR
             ),
+            newest=tuple(reversed(newest_first)),
             unready_nodes=tuple(sorted(nodes)),
         )
 

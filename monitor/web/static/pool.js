@@ -28,7 +28,7 @@ export function pool(status, name) {
   const alone = !item.can_fail_over;
   const layout = [badge([MODE[item.mode] ?? item.mode]), badge([item.serve === "all" ? "Active/active" : "Active/standby"])];
   return [
-    heading([h("span", {}, name), " ", state(poolState(row))], [SERVICE_MEANING[row.state], " ", routine(item, row)],
+    heading([h("span", {}, name), " ", state(poolState(row))], [meaning(item, row, open), " ", routine(item, row)],
       h("p", { class: "chips" }, alone ? null : layout, dashboard(status, "pool", name))),
     open.length ? card("Open incident", null, openIncidents(status, open)) : null,
     mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
@@ -43,6 +43,13 @@ export function pool(status, name) {
     switches.length ? card("Recent switches", null, switches.map(switchEntry)) : null,
     past.length ? card("Resolved incidents", null, pastIncidents(past)) : null,
   ];
+}
+
+/** Return what the pool's state means. Runners can keep starting while other jobs wait or fail, which is not normal. */
+function meaning({ members: all }, row, incidents) {
+  if (!["serving", "idle"].includes(row.state)) return SERVICE_MEANING[row.state];
+  if (incidents.some((each) => each.state === "ongoing")) return "Some jobs are affected by an incident.";
+  return all.some((member) => member.pipeline?.gap) ? "Some runners or jobs are stuck." : SERVICE_MEANING[row.state];
 }
 
 function routine(item, row) {

@@ -3,7 +3,7 @@
 import { clusterHealth, daemonProblem } from "./clusters.js";
 import { h } from "./dom.js";
 import { health } from "./evidence.js";
-import { enabled, sign, withCommands } from "./parts.js";
+import { enabled, sign, withCode, withCommands } from "./parts.js";
 import { stamp, when } from "./time.js";
 import { HEALTH, ROUTINE, count, rank, term } from "./words.js";
 
@@ -19,7 +19,7 @@ export function overall(status) {
     return { title: count(remaining, "mitigated incident"), tone: "warn", detail: level === "ok" ? "Jobs are running again." : `${title}.` };
   }
   if (level === "ok" || routine) {
-    const covered = title === "All healthy" ? sentence : `${title}. ${sentence}`;
+    const covered = title.startsWith("All healthy") ? sentence : `${title}. ${sentence}`;
     const size = level === "ok" ? covered : `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
     const overflows = pools.filter((row) => row.overflow.length).length;
     return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
@@ -51,7 +51,7 @@ export function summary(status) {
   const { incidents, approvals } = status.overview;
   const { remedy } = status.headline;
   return h("header", { class: "view-head", "data-key": "summary" },
-    h("div", { class: "overall" }, sign(tone), h("div", {}, h("h1", {}, title), h("p", { class: "quiet" }, detail),
+    h("div", { class: "overall" }, sign(tone), h("div", {}, h("h1", {}, title), h("p", { class: "quiet" }, withCode(detail)),
       remedy && !incidents.length && !approvals.length ? h("p", {}, withCommands(remedy), " ", enabled("act") ? h("a", { href: "/act" }, "Take action") : null) : null)),
     h("ul", { class: "components", "aria-label": "Components" }, [clustersState(status), githubState(status), daemonState(status)].map(([name, value, text]) =>
       h("li", {}, h("a", { href: "/clusters" }, h("span", { class: "quiet" }, name), " ", h("span", { class: "state" }, sign(term(HEALTH, value)[1]), text ?? term(HEALTH, value)[0]))))));

@@ -43,7 +43,7 @@ class Outcome:
     """What a day brought.
 
     Attributes:
-        wrong: pages and failovers, each with its time of day.
+        wrong: pages, failovers and gaps in a pipeline outside a disturbance, each with its time of day.
         untrue: the truth judge's findings, which include lost jobs that are not shown with their cause.
         slack: each message, including the digest that follows the day.
         lost: number of the ``jobs`` that lost their runner.
@@ -67,6 +67,7 @@ class DayRig(RigWithoutForecasts):
     def __init__(self, folder: Path, day: Day, look: Callable[["DayRig"], None] | None = None) -> None:
         self.day, self._look = day, look
         self.failovers: dict[str, str] = {}
+        self.false_gaps: dict[str, str] = {}
         self.began: list[Event] = []
         self._skips: list[tuple[float, float]] = []
         self._shut_out_at: set[float] = set()
@@ -105,6 +106,9 @@ class DayRig(RigWithoutForecasts):
         for switch in status.switches:
             if switch.kind is SwitchKind.FAILOVER:
                 self.failovers.setdefault(switch.id, f"{self.time_of_day()} failover: {switch.reason}")
+        for name, pipeline in status.assessment.pipelines.items():
+            if pipeline.gap is not None and not _disturbed(self):
+                self.false_gaps.setdefault(name, f"{self.time_of_day()} gap in {name}: {pipeline.gap.sentence}")
         if self._look is not None:
             self._look(self)
         return status
@@ -207,7 +211,7 @@ async def _outcome(rig: DayRig) -> Outcome:
     if in_digests != lost:
         untrue.append(f"the digests have {in_digests} lost jobs for {lost}")
     return Outcome(
-        wrong=sorted([*pages, *rig.failovers.values()]),
+        wrong=sorted([*pages, *rig.failovers.values(), *rig.false_gaps.values()]),
         untrue=untrue,
         slack=slack,
         jobs=len(happened.attempts),
