@@ -250,6 +250,7 @@ class Cause:
         wide: it is about a whole cluster or GitHub, so that it also explains the problems of other pools there.
         seen_at: when its finding was last seen; None in records of older versions.
         detail: which of its rule's causes it is, such as a failed image pull; empty if the rule names none.
+        counts: as in its ``Finding``.
     """
 
     code: str = ""
@@ -258,6 +259,7 @@ class Cause:
     wide: bool = False
     seen_at: float | None = None
     detail: str = ""
+    counts: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -407,7 +407,8 @@ def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now
     target = moved_to(finding, status.running)
     moving = [f"Moving jobs to {listed(target)}."] if target else []
     unseen = [UNSEEN] if severity is Severity.PAGE and "cluster" in own and not finding.impact else []
-    text = _Text(finding.sentence, finding.hints, finding.evidence, details=[*moving, *unseen])
+    counts = [finding.counts] if finding.counts else []
+    text = _Text(finding.sentence, finding.hints, finding.evidence, details=[*counts, *moving, *unseen])
     since = now if finding.since is None else min(finding.since, now)
     alert = _alert({**labels, **own}, finding_title(finding), text, since, runbook_url(slug_of(finding.code)))
     return replace(alert, repair=_repair(finding, status))

@@ -43,12 +43,15 @@ def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
     # The cause is worded as the present state. Once it is gone, its title in the lead is enough.
     is_present = (incident.jobs_wait or incident.mitigated) and not update.over
     cause = cause_sentence(incident) if is_present else ""
+    # The counts are those of one scale set, and out of date once the cause is no longer seen.
+    current = is_present and len(incident.pools) == 1 and incident.cause.seen_at == incident.updated_at
+    counts = incident.cause.counts if current else ""
     sentences = [impact_sentence(impact) if impact.delayed or impact.lost else ""]
     if 0 < impact.stranded < impact.queued:
         sentences.append(f"The queue includes {count(impact.stranded, 'stranded job')}.")
     sentences.append(response_sentence(incident))
     why = why_paged(incident) if incident.is_paging else ""
-    return [line for line in (inline(cause), inline(" ".join(sentences)), why) if line]
+    return [line for line in (inline(cause), inline(counts), inline(" ".join(sentences)), why) if line]
 
 
 def next_step(alert: Alert, incident: JobIncident | None) -> str:

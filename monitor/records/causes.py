@@ -87,7 +87,7 @@ def stored_cause(finding: Finding | None, status: Status) -> Cause:
         title, sentence = finding_title(shared), f"{shared.summary or shared.sentence} {sentence}"
     backlog = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).backlog
     detail = COLD_START if backlog and backlog.progressing else (shared or finding).cause
-    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at, detail)
+    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at, detail, finding.counts)
 
 
 def _shared_problem(finding: Finding, status: Status) -> Finding | None:
