@@ -101,19 +101,22 @@ def completed_from_list(readings: PoolReadings, recorded: list[UnfinishedJob]) -
     if not recorded or not behind:
         return recorded
     member = max(behind, key=lambda one: (one.cluster in readings.open, readings.flow(one).shared_count))
+    began_at = min((recorded[0].since, *(at for peer in behind for at in readings.flow(peer).queued_at[:1])))
+    times = _listed_in_backlog(readings, member, began_at)
+    jobs = recorded + [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[len(recorded) :]]
+    for index, (job, since) in enumerate(zip(recorded, times, strict=False)):
+        if job.member == member.name and job.found is None:
+            jobs[index] = job._replace(since=min(job.since, since))
+    return sorted(jobs, key=queued_since)
+
+
+def _listed_in_backlog(readings: PoolReadings, member: Member, began_at: float) -> list[float]:
+    """Return since when the jobs in GitHub's list have waited in a backlog that began at this time, oldest first."""
     flow, delays = readings.flow(member), readings.fleet.delays
-    oldest = min((recorded[0].since, *(at for one in behind for at in readings.flow(one).queued_at[:1])))
-    # Jobs from before the backlog began may never run.
-    begin = oldest - delays.overtaken_by
-    end = readings.assessment.at - delays.demand_lag
     listed = _queue_times(flow.shared_queue, flow.shared_count)[_started_since_list(readings, member) :]
-    times = [max(at, oldest) for at in listed if begin <= at <= end]
-    further = [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[len(recorded) :]]
-    aged = [
-        job._replace(since=min(job.since, since)) if job.member == member.name and job.found is None else job
-        for job, since in zip(recorded, times, strict=False)
-    ]
-    return sorted([*aged, *recorded[len(aged) :], *further], key=queued_since)
+    # Jobs from before the backlog may never run, and the newest ones may be starting.
+    first, last = began_at - delays.overtaken_by, readings.assessment.at - delays.demand_lag
+    return [max(at, began_at) for at in listed if first <= at <= last]
 
 
 def blocked_jobs(readings: PoolReadings, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
