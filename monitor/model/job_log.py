@@ -324,11 +324,6 @@ class GapReason(StrEnum):
     POLLED = "polled"
     DROPPED = "dropped"
 
-    @property
-    def text(self) -> str:
-        """The reason as a clause for people."""
-        return _GAP_TEXTS[self]
-
 
 _GAP_TEXTS: Final = {
     GapReason.NOT_RUNNING: "arc-monitor wasn't running",
@@ -339,12 +334,26 @@ _GAP_TEXTS: Final = {
 
 
 class LogGap(Struct, frozen=True, array_like=True, gc=False):
-    """A period in which jobs that ended may have no row; ``cluster`` is empty if that can be so in any cluster."""
+    """A period in which jobs that ended may have no row; ``cluster`` is empty if that can be so in any cluster.
+
+    ``damaged`` marks dropped rows that had been stored. It is no ``GapReason``, as older releases refuse a new one.
+    """
 
     since: int
     until: int
     reason: GapReason
     cluster: str = ""
+    damaged: bool = False
+
+    @classmethod
+    def of_damage(cls, since: int, until: int) -> "LogGap":
+        """Return the gap that a damaged part leaves."""
+        return cls(since, until, GapReason.DROPPED, damaged=True)
+
+    @property
+    def text(self) -> str:
+        """The reason as a clause for people."""
+        return "a stored part of the job log is damaged" if self.damaged else _GAP_TEXTS[self.reason]
 
 
 @dataclass(frozen=True, slots=True)

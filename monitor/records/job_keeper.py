@@ -103,7 +103,7 @@ class JobKeeper:
         if self._writer is not None and status.snapshot.observer.led_since == self._led_since:
             self._collect(status, sources)
             self._admit(self._writer)
-            await self._write(self._writer)
+            await self._write(self._writer, last=True)
 
     def _collect(self, status: Status, sources: JobSources) -> None:
         """Take rows, gaps and deliveries. A follower does so too, to fill the time in which the leader changes."""
@@ -263,13 +263,13 @@ class JobKeeper:
             self._pending.add(Pending(row, alike.connection))
             self._pending.complete(report)
 
-    async def _write(self, writer: JobWriter) -> None:
+    async def _write(self, writer: JobWriter, *, last: bool = False) -> None:
         now = self._clock.now()
         if now < self._retry_at:
             return
         self._saved_at = now
         try:
-            await writer.write(self._pending, self._collected_at)
+            await writer.write(self._pending, self._collected_at, last=last)
         except MonitorError as error:
             self._failed("failed to write the job log", error)
 

@@ -1,7 +1,7 @@
 """List the rows of the job log, for the API and ``history --jobs``. The rules of ``status.schema`` apply."""
 
 import heapq
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from msgspec import Struct
 
@@ -71,7 +71,7 @@ class JobDoc(Struct, frozen=True):
 class JobGapDoc(Struct, frozen=True):
     """A period in which jobs may be missing from the log, in one ``cluster`` or, if that is null, in any.
 
-    ``reason`` is ``not-running``, ``unreadable``, ``polled`` or ``dropped``.
+    ``reason`` is ``not-running``, ``unreadable``, ``polled`` or ``dropped``, which includes damaged data.
     """
 
     since: int
@@ -153,11 +153,13 @@ async def list_jobs(
         async for batch in log.batches(wanted):
             rows += (row for row in batch if row.queue_time)
             rows = heapq.nlargest(limit or len(rows), rows, key=lambda row: (row.queue_time, row.at))
-    elif limit is None and not cursor:
-        rows = (await log.rows(wanted))[::-1]
     else:
         rows, following = await log.page(wanted, limit or _ALL, cursor)
-    coverage = await log.coverage(wanted.since, wanted.until, clusters)
+    return jobs_doc(rows, following, await log.coverage(wanted.since, wanted.until, clusters), wanted, now)
+
+
+def jobs_doc(rows: Iterable[JobRow], following: str, coverage: Coverage, wanted: JobFilter, now: float) -> JobsDoc:
+    """Return a page of rows, with the cursor of the ``following`` one and what the log lacks."""
     return JobsDoc(
         jobs=[job_doc(row) for row in rows],
         next=following or None,
@@ -170,20 +172,27 @@ async def list_jobs(
 _ALL = 10**9
 
 
-def coverage_notes(coverage: Coverage, kept_since: int | None, since: float, until: float) -> list[str]:
-    """Return sentences on what the log lacks of a period, if it has nothing from before ``kept_since``."""
+def coverage_notes(
+    coverage: Coverage, kept_since: int | None, since: float, until: float, negligible: float = 0.0
+) -> list[str]:
+    """Return sentences on what the log lacks of a period, if it has nothing from before ``kept_since``.
+
+    Gaps of one kind that add up to less than ``negligible`` seconds are left out, unless rows are known to be lost.
+    """
     if kept_since is None or coverage.until is None:
         return ["The job log is empty. The daemon adds each job within a few minutes of its end."]
     notes = []
     if 0 < since < kept_since:
         notes.append(f"The job log only goes back to {date(kept_since)}.")
-    for reason in GapReason:
-        if gaps := [gap for gap in coverage.gaps if gap.reason is reason]:
+    for reason in dict.fromkeys(gap.text for gap in coverage.gaps):
+        gaps = [gap for gap in coverage.gaps if gap.text == reason]
+        lengths = [min(gap.until, until) - max(gap.since, since) for gap in gaps]
+        if sum(lengths) >= negligible or gaps[0].reason is GapReason.DROPPED:
             clusters = sorted({gap.cluster for gap in gaps if gap.cluster})
             where = f" in {name_list(clusters)}" if clusters else ""
-            longest = span(max(min(gap.until, until) - max(gap.since, since) for gap in gaps))
+            longest = span(max(lengths))
             when = longest if len(gaps) == 1 else f"{count(len(gaps), 'period')} of up to {longest}"
-            notes.append(f"Jobs may be missing{where} for {when}, because {reason.text}.")
+            notes.append(f"Jobs may be missing{where} for {when}, because {reason}.")
     if until - coverage.until > _WRITTEN_WITHIN:
         notes.append(f"The job log was last written at {date(coverage.until)}. Check that the daemon is running.")
     return notes

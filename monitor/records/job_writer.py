@@ -17,6 +17,7 @@ from monitor.records.job_parts import (
     KEPT_PARTS,
     OPEN,
     PART_ROWS,
+    STATE,
     DayPart,
     OpenPart,
     Pending,
@@ -60,6 +61,7 @@ class JobWriter:
         self._leads = leads
         self._known: OrderedDict[str, int] = OrderedDict()
         self._known_since = 0
+        self._written: tuple[int, int, list[Pending]] | None = None
 
     @classmethod
     async def resume(cls, store: Archived, leads: Callable[[], bool], now: float) -> "JobWriter":
@@ -71,8 +73,8 @@ class JobWriter:
             if sealed not in remembered:
                 writer._known_since = max(writer._known_since, sealed.last + 1)
             elif sealed.last >= writer._known_since:
-                writer._remember(await read_sealed(store, sealed.number))
-        writer._remember([*part.rows, *(pending.row for pending in part.pending)])
+                writer._remember(await read_sealed(store, sealed, set()))
+        writer._remember(part.unsealed())
         return writer
 
     def knows(self, runner: str) -> bool:
@@ -106,8 +108,13 @@ class JobWriter:
         """Whether there are enough rows for a sealed part."""
         return len(self.part.rows) >= PART_ROWS
 
-    async def write(self, pending: Iterable[Pending], now: float) -> None:
-        """Write the open part, and seal what is full. After an error, the next call repeats whatever is needed."""
+    async def write(self, pending: Iterable[Pending], now: float, *, last: bool = False) -> None:
+        """Write the open part, and seal what is full. After an error, the next call repeats whatever is needed.
+
+        The ``last`` write of a process includes an unchanged open part, because older releases read no state.
+        """
+        if last:
+            self._written = None
         part = self.part
         part.pending, part.until = list(pending), int(now)
         part.gaps = [gap for gap in part.gaps if gap.until > max(part.since, now - KEPT_DAYS * DAY)]
@@ -115,10 +122,15 @@ class JobWriter:
         while self.full:
             await self._seal()
             await self._write_open()
+        await self._put(STATE, packed(part.state()))
 
     async def _write_open(self) -> None:
         part = self.part
-        await self._put(OPEN, await _aside(len(part.rows) + len(part.pending), _packed_open, part))
+        content = part.number, len(part.rows), part.pending  # between two seals, rows are only added
+        if content != self._written:
+            self._written = None  # a write that fails may still have been carried out
+            await self._put(OPEN, await _aside(len(part.rows) + len(part.pending), _packed_open, part))
+            self._written = content
 
     async def _seal(self) -> None:
         part, rows = self.part, self.part.rows[:PART_ROWS]
@@ -127,7 +139,9 @@ class JobWriter:
         for row in rows:
             by_day[row.at - row.at % DAY].append(row)
         for day, own in sorted(by_day.items()):
-            stored = await read_day(self._store, day)
+            lost = set[LogGap]()
+            stored = await read_day(self._store, day, part, lost)
+            self.add_gaps(lost)
             # The key of a day that is no longer kept belongs to a newer one.
             if stored.last_part < part.number and day >= part.until - part.until % DAY - KEPT_DAYS * DAY:
                 await self._put(day_key(day), await asyncio.to_thread(_packed_day, stored, part.number, own))
@@ -152,9 +166,9 @@ class JobWriter:
 def merged_gaps(gaps: Iterable[LogGap]) -> list[LogGap]:
     """Return gaps with those joined that touch and are alike. Of too many, the older half becomes one."""
     merged: list[LogGap] = []
-    for gap in sorted(gaps, key=lambda gap: (gap.cluster, gap.reason, gap.since)):
+    for gap in sorted(gaps, key=lambda gap: (gap.cluster, gap.text, gap.since)):
         last = merged[-1] if merged else None
-        if last and (last.cluster, last.reason) == (gap.cluster, gap.reason) and gap.since <= last.until + 1:
+        if last and (last.cluster, last.text) == (gap.cluster, gap.text) and gap.since <= last.until + 1:
             merged[-1] = replace(last, until=max(last.until, gap.until))
         else:
             merged.append(gap)

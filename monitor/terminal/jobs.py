@@ -19,22 +19,31 @@ _ROOM_FOR_NAMES = 50
 """Columns that a job's names need beside its figures; with fewer they get a line of their own."""
 
 
-def job_lines(jobs: Sequence[JobDoc], width: int | None) -> Iterator[Line]:
-    """Return a table of jobs in the given order. Without a ``width``, each job is one line, so that grep finds it."""
-    if not jobs:
-        yield Line("No jobs found.")
-        return
-    rows = [_COLUMNS, *map(_cells, jobs)]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    header, *leads = ("".join(cell.ljust(size) + GAP for cell, size in zip(row, widths, strict=True)) for row in rows)
-    beside = width is None or width - len(header) >= _ROOM_FOR_NAMES
-    yield Line(f"{header}Job" if beside else header.rstrip(), style="dim", whole=True)
-    for job, lead in zip(jobs, leads, strict=True):
+class JobTable:
+    """A table of jobs that is printed in pieces. Without a ``width``, each job is one line, so that grep finds it."""
+
+    def __init__(self, width: int | None) -> None:
+        self._width = width
+        self._sizes = list(map(len, _COLUMNS))
+
+    def fit(self, jobs: Sequence[JobDoc]) -> None:
+        """Widen the columns for these jobs. Call it for all of them before the first line is printed."""
+        for job in jobs:
+            self._sizes = [max(size, len(cell)) for size, cell in zip(self._sizes, _cells(job), strict=True)]
+
+    def header(self) -> Line:
+        """Return the titles of the columns."""
+        titles = self._padded(_COLUMNS)
+        return Line(f"{titles}Job" if self._has_room(titles) else titles.rstrip(), style="dim", whole=True)
+
+    def lines(self, job: JobDoc) -> Iterator[Line]:
+        """Yield the lines of a job."""
+        lead = self._padded(_cells(job))
         style = _STYLES.get(job.outcome, "")
-        if width is None:
+        if self._width is None:
             yield Line(GAP.join(filter(None, (_names(job), job.url))), lead=lead, lead_style=style)
-            continue
-        if beside:
+            return
+        if self._has_room(lead):
             yield Line(_names(job), lead=lead, lead_style=style)
         else:
             yield Line(lead.rstrip(), style=style, whole=True)
@@ -42,9 +51,17 @@ def job_lines(jobs: Sequence[JobDoc], width: int | None) -> Iterator[Line]:
         if job.url:
             yield Line(job.url, indent=4, style="dim", whole=True)
 
+    def _padded(self, cells: Sequence[str]) -> str:
+        return "".join(cell.ljust(size) + GAP for cell, size in zip(cells, self._sizes, strict=True))
+
+    def _has_room(self, lead: str) -> bool:
+        return self._width is None or self._width - len(lead) >= _ROOM_FOR_NAMES
+
 
 def _cells(job: JobDoc) -> tuple[str, ...]:
     queued, ran = ("-" if seconds is None else span(seconds) for seconds in (job.queue_seconds, job.runner_seconds))
+    if job.estimated_queue_seconds is not None:
+        queued = f"~{span(job.estimated_queue_seconds)}"
     return date(job.at).removesuffix("Z"), job.outcome, queued, ran, member_name(job.pool, job.cluster)
 
 
@@ -55,17 +72,19 @@ def _names(job: JobDoc) -> str:
     return source + (f": {job.name}" if job.name else "") + (f" ({', '.join(details)})" if details else "")
 
 
-def jobs_csv(jobs: Sequence[JobDoc]) -> str:
+def jobs_csv(jobs: Sequence[JobDoc], *, header: bool = False) -> str:
     """Return jobs as CSV with the fields of the API. Times are in UTC, and unknown values are empty."""
-    fields = [name for name in JobDoc.__struct_fields__ if name != "waited"]
+    fields, split = JobDoc.__struct_fields__, JobDoc.__struct_fields__.index("waited")
     parts = WaitPartsDoc.__struct_fields__
     text = io.StringIO()
     # Quotes around all text keep it in one cell, even where a spreadsheet also splits at semicolons.
     writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow([*fields, *(f"waited_{part}" for part in parts)])
+    if header:
+        writer.writerow([*fields[:split], *(f"waited_{part}" for part in parts), *fields[split + 1 :]])
     for job in jobs:
         waited = structs.astuple(job.waited) if job.waited else [""] * len(parts)
-        writer.writerow([*(_cell(name, getattr(job, name)) for name in fields), *waited])
+        cells = [_cell(name, getattr(job, name)) for name in fields if name != "waited"]
+        writer.writerow([*cells[:split], *waited, *cells[split:]])
     return text.getvalue()
 
 

@@ -14,7 +14,7 @@ from monitor.model.job_log import OTHERS, GapReason, JobFilter, JobRow, JobTotal
 from monitor.model.text import DAY
 from monitor.records import job_log, job_writer
 from monitor.records.job_log import JobLog
-from monitor.records.job_parts import OPEN, Pending
+from monitor.records.job_parts import OPEN, STATE, Pending, day_key, sealed_key
 from monitor.records.job_writer import JobWriter, merged_gaps
 from monitor.sim.management import ManagementApi
 from monitor.store.sqlite import SqliteStore
@@ -88,7 +88,7 @@ async def test_old_rows_make_room_while_their_totals_stay_for_35_days():
         await write(store, rows[first : first + 5], rows[first + 4].at)
     log, now = JobLog(store), rows[-1].at
     kept = await log.rows(ALL)
-    assert (kept, len(store.parts)) == (rows[-315:], 1 + 64 + 36)
+    assert (kept, len(store.parts)) == (rows[-315:], 2 + 64 + 36)
     assert rows[-316].at < (await log.coverage(0, now)).rows_since <= kept[0].at
     assert sum(total.jobs for total in await log.totals(0, now)) == 360
 
@@ -193,3 +193,61 @@ def test_too_many_gaps_become_fewer_that_still_cover_them():
 def test_parts_of_a_wait_are_clipped_to_the_jobs_own(changes, parts):
     times = {"queued_at": 100, "runner_at": 102, "node_at": 162, "container_at": 172, "started_at": 175}
     assert replace(row(0), **times | changes).wait_parts == parts
+
+
+@pytest.mark.usefixtures("small_parts")
+@pytest.mark.parametrize("deleted", [False, True])
+@pytest.mark.parametrize(
+    ("keys", "lost", "totalled"),
+    [
+        ([sealed_key(1)], [5, 6, 7, 8, 9], 30),
+        ([day_key(START)], [], 30),
+        ([STATE], [], 30),
+        ([OPEN], [15, 16], 28),
+        ([OPEN, sealed_key(2)], [10, 11, 12, 13, 14, 15, 16], 28),
+        ([day_key(START), sealed_key(0)], [0, 1, 2, 3, 4], 25),
+    ],
+)
+async def test_damaged_part_is_a_stated_gap_and_loses_no_other(keys, lost, totalled, deleted):
+    store, rows = Parts(), [row(number) for number in range(30)]
+    await write(store, rows[:17], rows[16].at)
+    store.parts |= {key: None if deleted else store.parts[key][:-1] for key in keys}
+    for written in (17, 30):  # before and after the next process has continued the log
+        log = JobLog(store)
+        assert await log.rows(ALL) == [one for number, one in enumerate(rows[:written]) if number not in lost]
+        assert sum(total.jobs for total in await log.totals(START, START + DAY)) == totalled - 30 + written
+        gaps = (await log.coverage(0, math.inf)).gaps
+        assert bool(gaps) == bool(lost)
+        assert all(any(gap.damaged and gap.since <= rows[number].at <= gap.until for gap in gaps) for number in lost)
+        await write(store, rows[17:], rows[-1].at)
+
+
+@pytest.mark.usefixtures("small_parts")
+async def test_damaged_index_of_an_older_release_is_rebuilt():
+    store, rows = Parts(), [row(number) for number in range(12)]
+    await write(store, rows, rows[-1].at)
+    store.parts |= {OPEN: b"damaged", STATE: None}
+    assert await JobLog(store).rows(ALL) == rows[:10]
+
+
+async def test_unchanged_rows_are_not_written_again_while_the_log_stays_current():
+    store = Parts()
+    writer = await JobWriter.resume(store, lambda: True, START)
+    await writer.write([Pending(row(1))], START + 200)
+    stored, gap = store.parts[OPEN], LogGap(START + 200, START + 230, GapReason.POLLED)
+    writer.add_gaps([gap])
+    await writer.write([Pending(row(1))], START + 240)
+    coverage = await JobLog(store).coverage(0, math.inf)
+    assert (store.parts[OPEN] is stored, coverage.until, coverage.gaps) == (True, START + 240, (gap,))
+    await writer.write([Pending(row(1, conclusion="success"))], START + 280)
+    assert await JobLog(store).rows(ALL) == [row(1, conclusion="success")]
+
+
+@pytest.mark.usefixtures("small_parts")
+@pytest.mark.parametrize("oldest_first", [False, True])
+async def test_overlapping_parts_are_read_in_order_and_a_few_rows_at_a_time(oldest_first):
+    store, rows = Parts(), [row(number, START + number + 4 * (number % 2)) for number in range(63)]
+    await write(store, rows, START + 100)
+    batches = [batch async for batch in JobLog(store).ordered(ALL, oldest_first=oldest_first)]
+    assert [one for batch in batches for one in batch] == sorted(rows, key=lambda one: one.at, reverse=not oldest_first)
+    assert max(map(len, batches)) <= 10
