@@ -2,6 +2,8 @@
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
+from decimal import Decimal
 
 import msgspec
 
@@ -9,7 +11,7 @@ from monitor.assess.matching import DEFAULT_GROUP
 from monitor.cli.options import UsageError
 from monitor.cli.status_source import open_store
 from monitor.model.capacity import CapacityDoc
-from monitor.model.fleet import Pool
+from monitor.model.fleet import Fleet, Pool
 from monitor.model.settings import Settings
 from monitor.records.archive import Archive
 from monitor.records.capacity import Limits, ScaleSetSize, question_for, rows_by_pool
@@ -21,19 +23,32 @@ from monitor.reports import alone, rendered
 from monitor.reports.capacity import capacity_text
 from monitor.reports.review import review_text
 from monitor.status.schema import ClusterDoc, decode
-from monitor.system.clock import SystemClock
+from monitor.system import clock
 
 
-def period_report(settings: Settings, seconds: float, pool: str, form: str, *, of_capacity: bool) -> str:
+def period_report(
+    settings: Settings, seconds: float, pool: str, form: str, *, of_capacity: bool, price: Decimal | None = None
+) -> str:
     """Return the review or the capacity for the last ``seconds``, of one ``pool`` or of all."""
     if pool and pool not in settings.fleet.pools:
         raise UsageError(
             f"specify either a switch or incident ID, or a period such as --since 7d. {pool!r} is not a pool. "
             f"Configured pools: {', '.join(settings.fleet.pools)}"
         )
+    settings = replace(settings, fleet=with_price(settings.fleet, price))
     if of_capacity:
         return formatted_capacity(asyncio.run(read_capacity(settings, seconds, pool)), form)
     return formatted_review(asyncio.run(read_review(settings, seconds)), form, pool)
+
+
+def with_price(fleet: Fleet, price: Decimal | None) -> Fleet:
+    """Return the fleet with this ``runner_hour_price`` for every pool; unchanged without one."""
+    if price is None:
+        return fleet
+    pools = {
+        name: replace(pool, policy=replace(pool.policy, runner_hour_price=price)) for name, pool in fleet.pools.items()
+    }
+    return replace(fleet, pools=pools)
 
 
 def formatted_review(doc: ReviewDoc, form: str, pool: str = "") -> str:
@@ -75,7 +90,7 @@ def _of_pool(doc: ReviewDoc, name: str) -> ReviewDoc:
 
 async def read_review(settings: Settings, seconds: float) -> ReviewDoc:
     """Return the review of the last ``seconds``; raises the store's errors."""
-    store, now = open_store(settings), SystemClock().now()
+    store, now = open_store(settings), clock.SystemClock().now()
     try:
         archive = Archive(store)
         return await review(archive, await archive.incidents(), settings.fleet, now - seconds, now, JobLog(store))
@@ -85,7 +100,7 @@ async def read_review(settings: Settings, seconds: float) -> ReviewDoc:
 
 async def read_capacity(settings: Settings, seconds: float, name: str = "") -> list[CapacityDoc]:
     """Return the capacity of the pool with this name, or of all, with the limits in the daemon's newest status."""
-    store, now, fleet = open_store(settings), SystemClock().now(), settings.fleet
+    store, now, fleet = open_store(settings), clock.SystemClock().now(), settings.fleet
     try:
         published, states, incidents = await store.published(), await store.pools(), await Archive(store).incidents()
         clusters = _clusters(published[1]) if published else {}

@@ -1,8 +1,10 @@
 """Read-only commands: status, explanations, history and reports."""
 
 import os
+import re
 import time
 from collections.abc import Mapping
+from decimal import Decimal
 from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, NoReturn
@@ -276,7 +278,7 @@ def history(
         str, typer.Option("--cursor", metavar="CURSOR", help="With --jobs, continue after the page that printed this.")
     ] = "",
     output: Annotated[
-        HistoryOutput, typer.Option("--output", "-o", help="Output format. csv requires --jobs.")
+        HistoryOutput, typer.Option("--output", "-o", "--format", help="Output format. csv requires --jobs.")
     ] = HistoryOutput.TABLE,
 ) -> None:
     """Show past health changes, decisions, switches and operator commands, or finished jobs.
@@ -333,19 +335,24 @@ class ReportForm(StrEnum):
 def report(
     switch: Annotated[
         str,
-        typer.Argument(help="ID of a switch or incident, as shown by history and status. With --since, a pool's name."),
+        typer.Argument(help="ID of a switch or incident, as shown by history and status, or a pool's name."),
     ] = "",
     config: ConfigOption = None,
     since: Annotated[
-        str, typer.Option("--since", metavar="DURATION", help="Review this period, such as 7d. Data is kept for 35d.")
+        str, typer.Option("--since", metavar="DURATION", help="Review this period. Default: 7d. Data is kept for 35d.")
     ] = "",
     capacity: Annotated[
         bool,
         typer.Option("--capacity", help="Replay the period's jobs against other limits. Without --since, covers 14d."),
     ] = False,
+    price: Annotated[
+        str, typer.Option("--price", metavar="NUMBER", help="Cost of one runner hour, instead of runner_hour_price.")
+    ] = "",
     form: Annotated[
         ReportForm,
-        typer.Option("--format", help="Report format. html is a single file with charts; json matches the API."),
+        typer.Option(
+            "--format", "--output", "-o", help="Report format. html is a single file with charts; json matches the API."
+        ),
     ] = ReportForm.MARKDOWN,
     file: Annotated[Path | None, typer.Option("--file", help="Output file. Default: standard output.")] = None,
     contexts: ContextsOption = None,
@@ -355,7 +362,7 @@ def report(
 ) -> None:
     """Generate a report on a switch, an incident or a period.
 
-    A switch report covers the reason, evidence, timeline, API requests and follow-up tasks. With --since, the report
+    A switch report covers the reason, evidence, timeline, API requests and follow-up tasks. Without an ID, the report
     covers each pool's objective, incidents, runner hours and cost by region, repository and workflow, and where the
     queue time went. With --capacity, it shows which minRunners and maxRunners each pool needs.
 
@@ -369,26 +376,23 @@ def report(
     from monitor.reports import incident, page
     from monitor.status.switches import switch_doc
 
+    seconds, hourly = _seconds(since or ("14d" if capacity else "7d")), _price(price)
     if contexts or every:
         from monitor.cli.check import select_targets
         from monitor.cli.first_report import first_report
 
         refuse_options("with --context or --all-contexts, the report doesn't use a daemon", config=config)
-        if not (since or capacity):
-            raise UsageError("with --context or --all-contexts, specify a period such as --since 7d")
-        seconds, wanted = _seconds(since or "14d"), select_targets(contexts, kubeconfig, token_file, every=every)
-        _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity), file)
+        wanted = select_targets(contexts, kubeconfig, token_file, every=every)
+        _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity, price=hourly), file)
         return
     refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, token_file=token_file)
-    if not (switch or since or capacity):
-        raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
-    if since or capacity:
+    settings = monitored_settings(config)
+    if since or capacity or not switch or switch in settings.fleet.pools:
         from monitor.cli.review import period_report
 
-        seconds = _seconds(since or "14d")
-        _write_report(period_report(monitored_settings(config), seconds, switch, form, of_capacity=capacity), file)
+        _write_report(period_report(settings, seconds, switch, form, of_capacity=capacity, price=hourly), file)
         return
-    settings = monitored_settings(config)
+    refuse_options("the report on a switch or an incident has no costs", price=price)
     if onset_of(switch) is not None:
         _write_report(asyncio.run(_incident(settings, switch, form)), file)
         return
@@ -400,6 +404,12 @@ def report(
         text = incident(intent, entries, course, pools, later)
         text = page(intent, text, course) if form is ReportForm.HTML else text
     _write_report(text, file)
+
+
+def _price(text: str) -> Decimal | None:
+    if text and not re.fullmatch(r"[0-9]{1,6}|[0-9]{0,6}\.[0-9]+", text):
+        raise UsageError(f"--price: expected the cost of one runner hour as a number, such as 0.25, found {text!r}")
+    return Decimal(text) if text else None
 
 
 async def _incident(settings: "Settings", incident: str, form: ReportForm) -> str:

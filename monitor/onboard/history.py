@@ -4,26 +4,30 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from msgspec import structs
+
 from monitor.daemon.components import Seams
 from monitor.model.capacity import CapacityDoc
 from monitor.model.errors import Permanent
 from monitor.model.fleet import Fleet, Pool, Timing
 from monitor.model.github import FurtherLabels, JobRouting
-from monitor.model.job_log import JobRow, Outcome
+from monitor.model.job_log import JobRow, JobTotals, Outcome
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
-from monitor.model.text import HOUR, count, name_list, plain
+from monitor.model.text import DAY, HOUR, count, name_list, plain, span
 from monitor.model.urls import Scope
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.ended_jobs import report_of
 from monitor.observe.github.job_history import History, HistoryReader
 from monitor.observe.github.probe import RestProbe
+from monitor.observe.github.run_cache import RunCache
+from monitor.observe.github.runs_api import RunEntry
 from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.observe.github.user_token import user_token
 from monitor.onboard.discovery import OnProgress, Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery
 from monitor.records.capacity import limits_in, question_for
-from monitor.records.job_usage import Period
+from monitor.records.job_period import Period
 from monitor.records.objective import objective_doc, objective_seconds
 from monitor.records.review import with_job_usage
 from monitor.records.schema import PoolReviewDoc, ReviewDoc
@@ -37,6 +41,9 @@ _HOSTED_GROUP = "GitHub Actions"
 _ACTIVE_SHARE = 0.1
 """Share of a pool's jobs from which a cluster counts as active. A standby gets fewer, in drills and outages."""
 
+_EXPIRES_AFTER = DAY + HOUR
+"""GitHub cancels a job after a day in the queue. One that ends later without a runner was waiting for an approval."""
+
 _BLIND_SPOTS = (
     "GitHub's history doesn't show idle runners, lost runners or what a job waited for. Its queue times include the"
     " wait for an approval or a concurrency group."
@@ -49,6 +56,9 @@ class PastJobs:
 
     Attributes:
         rows: oldest first.
+        unfinished: jobs that only count for queue time: those that still run, and late ones without a runner, whose
+            ``started_at`` is when they left the queue, or the end of the period.
+        coverage: the share that was read of the requested period, its repositories and their runs.
         notes: whole sentences on what was covered.
     """
 
@@ -58,25 +68,29 @@ class PastJobs:
     until: float
     rows: Sequence[JobRow]
     notes: Sequence[str]
+    unfinished: Sequence[JobRow] = ()
+    coverage: float = 1.0
 
     def review(self) -> ReviewDoc:
         """Return queue times and usage. Without a daemon there are no incidents, switches or idle runners."""
         pools = [self._pool_review(pool) for pool in self.fleet.pools.values()]
         review = ReviewDoc(int(self.since), self.until, pools, [], [], 0.0, {}, [], notes=list(self.notes))
-        return with_job_usage(review, self.fleet, Period.of_rows(self.rows), None)
+        period = replace(Period.of_rows(self.rows), losses_known=False)
+        period.add(structs.replace(JobTotals.of(row), jobs=0) for row in self.unfinished)
+        return with_job_usage(review, self.fleet, period, None)
 
     def capacity(self) -> list[CapacityDoc]:
         """Return the capacity of each pool."""
         return [self._pool_capacity(pool) for pool in self.fleet.pools.values()]
 
     def _pool_review(self, pool: Pool) -> PoolReviewDoc:
-        rows = [row for row in self.rows if row.pool == pool.name]
+        rows = [row for row in (*self.rows, *self.unfinished) if row.pool == pool.name]
         waits, within = [wait for row in rows if (wait := row.wait) is not None], objective_seconds(self.fleet, pool)
         outcomes, on_time = Counter(row.outcome for row in rows), sum(wait <= within for wait in waits)
         return PoolReviewDoc(
             name=pool.name,
             watched_hours=round((self.until - self.since) / HOUR, 2),
-            objective=objective_doc(self.fleet, pool, len(waits), on_time, estimated=False),
+            objective=objective_doc(self.fleet, pool, len(waits), on_time, estimated=False, coverage=self.coverage),
             p50=round(quantile(waits, 0.5)) if waits else None,
             p95=round(quantile(waits, 0.95)) if waits else None,
             estimated=False,
@@ -116,6 +130,7 @@ async def read_past_jobs(
     labels = found.assessment.labels if found.assessment else {}
     until = float(int(clock.now()))
     since, rows, notes = until - seconds, list[JobRow](), list(_unread_clusters(found))
+    share = 1.0
     connections = dict.fromkeys(each.connection for each in fleet.pools.values())
     for number, name in enumerate(connections):
         access = found.settings.connections[name]
@@ -123,21 +138,33 @@ async def read_past_jobs(
             [each for each in found.settings.fleet.pools.values() if each.connection == name], labels, pool
         )
         client = await _client(access, wanted, clock, seams)
+        cache = RunCache(access.url.host, until)
         try:
             owners = await _owners(client, access, places.pools, clock)
             repositories = [f"{access.url.owner}/{access.url.repository}"] if access.url.repository else []
             # Organisations share the token's limit: of two, the first gets a quarter, the second a third of the rest.
-            reader = HistoryReader(client, clock, places.has, say, on_progress, parts=2 * len(connections) - number)
+            reader = HistoryReader(
+                client, clock, cache, places.has, say, on_progress, parts=2 * len(connections) - number
+            )
             history = await reader.read(owners, repositories, until - seconds, until)
         finally:
+            cache.close()
             await client.close()
         if history.since >= until:
             raise Permanent(f"no jobs were read from {access.url.url}, because {history.stopped}. Try again later")
-        since = max(since, history.since)
-        rows += _rows(history, places)
-        notes += _coverage(history, access, until)
-    rows.sort(key=lambda row: row.at)
-    return PastJobs(found, fleet, since, until, [row for row in rows if row.at >= since], [*notes, _BLIND_SPOTS])
+        since, share = max(since, history.since), min(share, history.share)
+        rows += _rows(history, places, int(until))
+        notes += [*_coverage(history, access, until, seconds), *_how_to_continue(history, cache)]
+    rows = sorted((row for row in rows if row.at >= since), key=lambda row: row.at)
+    within = {name: objective_seconds(fleet, each) for name, each in fleet.pools.items()}
+    # A job that is cancelled before it is late might have started on time, so it counts neither way.
+    late = [row for row in rows if not row.runner and (row.wait or 0) > within[row.pool]]
+    if late:
+        notes.append(f"Queue times include {count(len(late), 'late job')} that never got a runner, or not yet.")
+    ended = [row for row in rows if row.ended_at is not None]
+    running = [row for row in rows if row.runner and row.ended_at is None]
+    coverage = share * (until - since) / seconds
+    return PastJobs(found, fleet, since, until, ended, [*notes, _BLIND_SPOTS], [*running, *late], coverage)
 
 
 def _with_pool(fleet: Fleet, name: str) -> Fleet:
@@ -184,15 +211,15 @@ class _Places:
         self._members = [member for pool in pools for member in pool.members]
 
     def has(self, job: WorkflowJobShape) -> bool:
-        """Return whether a job ran in one of the pools."""
+        """Return whether a job ran in, or waited for, one of the pools."""
         return self.of(job) is not None
 
     def of(self, job: WorkflowJobShape) -> tuple[str, str] | None:
         """Return a job's pool and cluster, which is empty if it is ambiguous; None for another runner's job."""
-        if not job.runner_name or job.runner_group_name == _HOSTED_GROUP:
+        if job.runner_group_name == _HOSTED_GROUP:
             return None
         # ARC names a runner SCALE-SET-xxxxx-runner-xxxxx. That also places a job that only names a runner group.
-        scale_set = job.runner_name.casefold().rpartition("-runner-")[0].rpartition("-")[0]
+        scale_set = (job.runner_name or "").casefold().rpartition("-runner-")[0].rpartition("-")[0]
         pools = self._routing.candidates(job.labels).pools
         members = [member for member in self._members if member.scale_set.casefold() == scale_set]
         members = members or [member for member in self._members if member.pool in pools]
@@ -204,26 +231,41 @@ class _Places:
         return members[0].pool, members[0].cluster if len(members) == 1 else ""
 
 
-def _rows(history: History, places: _Places) -> Iterator[JobRow]:
+def _rows(history: History, places: _Places, now: int) -> Iterator[JobRow]:
     for repository, run, jobs in history.runs:
+        workflow = plain(run.path.partition("@")[0].rpartition("/")[2])
         for job in jobs:
-            report, place = report_of(job, repository, None), places.of(job)
-            if report is None or report.ended_at is None or place is None:
+            if (place := places.of(job)) is None:
                 continue
-            yield JobRow(
-                report.ended_at,
-                *place,
-                runner=report.runner,
-                repository=repository,
-                workflow=plain(run.path.partition("@")[0].rpartition("/")[2]),
-                run_id=run.id,
-                attempt=report.attempt,
-                job_id=report.job_id,
-                queued_at=report.created_at,
-                started_at=report.started_at,
-                ended_at=report.ended_at,
-                conclusion=report.conclusion,
-            )
+            row = JobRow(now, *place, runner="", repository=repository, workflow=workflow, run_id=run.id, job_id=job.id)
+            if report := report_of(job, repository, None):
+                yield structs.replace(
+                    row,
+                    at=report.ended_at or now,
+                    runner=report.runner,
+                    attempt=report.attempt,
+                    queued_at=report.created_at,
+                    started_at=report.started_at,
+                    ended_at=report.ended_at,
+                    conclusion=report.conclusion,
+                )
+            elif queued := _time_in_queue(job, run, now):
+                yield structs.replace(row, at=queued[1], queued_at=queued[0], started_at=queued[1])
+
+
+def _time_in_queue(job: WorkflowJobShape, run: RunEntry, now: int) -> tuple[int, int] | None:
+    """Return since and until when a job has waited without getting a runner; None for any other job."""
+    if job.runner_name or job.runner_id or job.created_at is None:
+        return None
+    since = int(job.created_at.timestamp())
+    if job.status == "queued":
+        # A run that has ended may keep a queued job forever.
+        return None if run.status == "completed" else (since, now)
+    if job.conclusion not in {"cancelled", "failure", "timed_out"} or job.completed_at is None:
+        return None
+    until = int(job.completed_at.timestamp())
+    # The copy that a partial re-run makes of such a job ends before it is created.
+    return (since, until) if 0 < until - since <= _EXPIRES_AFTER else None
 
 
 def _unread_clusters(found: Discovery) -> Iterator[str]:
@@ -232,7 +274,7 @@ def _unread_clusters(found: Discovery) -> Iterator[str]:
             yield f"Context {plain(context)} can't be read, so its scale sets are missing."
 
 
-def _coverage(history: History, access: GitHubAccess, until: float) -> Iterator[str]:
+def _coverage(history: History, access: GitHubAccess, until: float, seconds: float) -> Iterator[str]:
     """Yield which repositories and days were covered, and which were not."""
     users = sorted({finished.repository for finished in history.runs})
     searched = count(len(history.repositories), "repository", "repositories")
@@ -242,13 +284,24 @@ def _coverage(history: History, access: GitHubAccess, until: float) -> Iterator[
         + (f"Jobs were found in {name_list(users, 20)}." if users else "No jobs on your runners were found.")
     )
     if history.stopped:
-        yield f"Older runs were not read, because {history.stopped}."
+        covered = f"That is only {span(until - history.since)} of the requested {span(seconds)}."
+        yield f"{covered} Older runs were not read, because {history.stopped}."
+    # More than a long weekend without a run.
+    elif history.oldest_run_at is not None and history.oldest_run_at - history.since > 3 * DAY:
+        yield f"The oldest run is from {minute(history.oldest_run_at)}. GitHub deletes runs when their logs expire."
     if history.unused:
         skipped = name_list(history.unused, 20)
         yield f"To save requests, repositories whose newest runs used other runners were skipped: {skipped}."
     if history.unsearched:
-        yield "Only the most recently pushed repositories were searched, to save requests."
+        yield f"To save requests, {count(history.unsearched, 'repository was', 'repositories were')} not searched."
     if history.unreadable:
         yield f"The runs of {name_list(sorted(history.unreadable), 20)} can't be read."
     if history.unread_runs:
         yield f"The jobs of {count(history.unread_runs, 'run')} can't be read."
+
+
+def _how_to_continue(history: History, cache: RunCache) -> Iterator[str]:
+    if cache.problem:
+        yield f"The next report will read all runs again, because the cache can't be used: {plain(cache.problem)}."
+    elif history.stopped or history.unsearched or history.unread_runs:
+        yield "To read more, run the command again. The runs that were read are cached."

@@ -8,18 +8,24 @@ from decimal import Decimal
 from msgspec import structs
 
 from monitor.model.fleet import Fleet, Pool
+from monitor.model.flow import WAITS
+from monitor.model.job_log import JobFilter
 from monitor.model.losses import by_cause
 from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Mark, Sample, Usage, add_usage
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import DAYS, Archive, Part
 from monitor.records.job_list import coverage_notes
 from monitor.records.job_log import JobLog
-from monitor.records.job_usage import Period, is_covered, job_usage, read_incident_waits, read_shares
+from monitor.records.job_period import Period, read_incident_waits, read_period
+from monitor.records.job_usage import is_covered, job_usage
 from monitor.records.objective import objective_doc
 from monitor.records.overview import incident_doc
 from monitor.records.schema import PoolReviewDoc, ReviewDoc, UsageDoc
 from monitor.records.series import incidents_since
 from monitor.records.trends import P95
+
+_NEGLIGIBLE = 0.002
+"""Share of a period that the job log may lack without a note: 20 minutes of a week."""
 
 
 async def review(
@@ -30,11 +36,14 @@ async def review(
     now: float,
     log: JobLog | None = None,
     most_lines: int | None = None,
+    *,
+    repository: str = "",
 ) -> ReviewDoc:
     """Return the review of the time from ``since`` on, as far as it is kept; raises the store's errors.
 
     Pools that are no longer configured are included with the default objective. The usage by repository and
-    workflow needs the job ``log``; each of its lists names at most ``most_lines`` of them.
+    workflow needs the job ``log``; each of its lists names at most ``most_lines`` of them. With a ``repository``,
+    that usage only has its jobs.
     """
     start = int(max(since, now - KEPT_DAYS * DAY)) // HOUR * HOUR
     totals = dict.fromkeys(fleet.pools, NO_SAMPLE)
@@ -63,20 +72,29 @@ async def review(
     if log is None:
         return doc
     coverage = await log.coverage(start, now)
-    doc = structs.replace(doc, notes=coverage_notes(coverage, coverage.since, start, now))
     if coverage.since is None:
-        return doc
-    period = Period(
-        await read_shares(log, coverage, start, now),
-        {name: total.usage for name, total in totals.items()},
-        await read_incident_waits(log, during, start, now),
-    )
+        return structs.replace(doc, notes=coverage_notes(coverage, None, start, now))
+    wanted = JobFilter(start, now, repository=repository)
+    period = await read_period(log, coverage, wanted)
+    period.in_incidents = await read_incident_waits(log, during, wanted)
     # Samples are kept by the hour, so the period before is rounded to whole hours.
     earlier = start - max(1, round((now - start) / HOUR)) * HOUR
     before = None
     if is_covered(coverage, earlier, start):
-        before = Period(await read_shares(log, coverage, earlier, start), await _runners(archive, earlier, start))
-    return await asyncio.to_thread(with_job_usage, doc, fleet, period, before, most_lines)
+        before = await read_period(log, coverage, JobFilter(earlier, start, repository=repository))
+        before.runners = {} if repository else await _runners(archive, earlier, start)
+        if any(gap.damaged for gap in (await log.coverage(earlier, start)).gaps):
+            before = None
+    if not repository:  # idle runners and jobs without a name belong to none
+        period.runners = {name: total.usage for name, total in totals.items()}
+        period.still_queued = {name: _waited_at_least(total.waiting) for name, total in totals.items()}
+    notes = coverage_notes(await log.coverage(start, now), coverage.since, start, now, _NEGLIGIBLE * (now - start))
+    return await asyncio.to_thread(with_job_usage, structs.replace(doc, notes=notes), fleet, period, before, most_lines)
+
+
+def _waited_at_least(waits: Sequence[int]) -> int:
+    """Return the seconds that the jobs of a histogram have waited, going by the lower bound of each bucket."""
+    return sum(jobs * seconds for jobs, seconds in zip(waits[1:], WAITS, strict=False))
 
 
 async def _runners(archive: Archive, since: int, until: int) -> dict[str, tuple[Usage, ...]]:
@@ -102,8 +120,8 @@ def with_job_usage(
     def with_usage(pool: PoolReviewDoc) -> PoolReviewDoc:
         if pool.name not in own and pool.name not in own_before:
             return pool
-        earlier = None if before is None else own_before.get(pool.name, Period([]))
-        return structs.replace(pool, job_usage=job_usage(own.get(pool.name, Period([])), earlier, prices, most_lines))
+        earlier = None if before is None else own_before.get(pool.name, Period())
+        return structs.replace(pool, job_usage=job_usage(own.get(pool.name, Period()), earlier, prices, most_lines))
 
     pools = [with_usage(pool) for pool in doc.pools]
     return structs.replace(doc, pools=pools, job_usage=job_usage(period, before, prices, most_lines))

@@ -70,6 +70,7 @@ class Sampler:
         self._flows: Mapping[str, Flow] = {}
         self._github: Mapping[str, GitHubObservation] = {}
         self._counts_from = math.inf
+        self._installed_as: dict[str, tuple[str, str]] = {}
         self._started: dict[str, StartedJobs] = defaultdict(StartedJobs)
         self._overdue: dict[str, OverdueJobs] = defaultdict(OverdueJobs)
         self._late_pods = LateJobPods()
@@ -161,8 +162,12 @@ class Sampler:
         opened = {member.name: member.cluster for member in pool.members if member.cluster in clusters}
         started.queue.update(flows, opened, now, poll)
         for member in pool.members:
-            if shown := starts.get(member.cluster):
-                started.add_shown(member.name, _own_rows(status, pool, member, shown), now + REPORTED_WITHIN * poll)
+            # The watch goes on showing starts when a poll has failed.
+            if installed_as := flows[member.name].installed_as or self._installed_as.get(member.name):
+                self._installed_as[member.name] = installed_as
+                if rows := (starts.get(member.cluster) or {}).get(installed_as):
+                    own = _users_jobs(rows, pool, _min_runners(status, member.cluster, installed_as))
+                    started.add_shown(member.name, own, now + REPORTED_WITHIN * poll)
         objective = objective_seconds(status.fleet, pool)
         return [
             name
@@ -213,16 +218,18 @@ def _since(before: Tally, tally: Tally) -> JobCounts:
     return _NONE if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
 
-def _own_rows(status: Status, pool: Pool, member: Member, shown: StartedRows) -> list[JobRow]:
-    """Return a member's starts among those of its cluster, without the daemon's own test jobs."""
-    installed_as = status.assessment.flows.get(member.name, UNKNOWN_FLOW).installed_as
-    if installed_as is None or installed_as not in shown:
-        return []
-    scale_sets = status.snapshot.clusters[member.cluster].scale_sets or ()
-    warm = next((found.min_runners for found in scale_sets if (found.namespace, found.name) == installed_as), None)
+def _min_runners(status: Status, cluster: str, installed_as: tuple[str, str]) -> int | None:
+    seen = status.snapshot.clusters.get(cluster)
+    scale_sets = (seen.scale_sets or ()) if seen else ()
+    return next((found.min_runners for found in scale_sets if (found.namespace, found.name) == installed_as), None)
+
+
+def _users_jobs(rows: Iterable[JobRow], pool: Pool, min_runners: int | None) -> list[JobRow]:
+    """Return a member's starts without the daemon's own test jobs, and with the ``minRunners`` that estimates need."""
     canary = pool.canary_workflow and (pool.canary_workflow.repository.casefold(), pool.canary_workflow.file)
-    rows = (row for row in shown[installed_as] if (row.repository.casefold(), row.workflow) != canary)
-    return [replace(row, min_runners=warm) for row in rows]
+    return [
+        replace(row, min_runners=min_runners) for row in rows if (row.repository.casefold(), row.workflow) != canary
+    ]
 
 
 def _usage(status: Status, pool: Pool, runners: Mapping[str, Runners], seconds: int) -> tuple[Usage, ...]:

@@ -208,6 +208,8 @@ class FiguresDoc(Struct, frozen=True):
     """Jobs that ended in a period, and runner time. ``failed`` doesn't include the ``lost`` jobs.
 
     ``failed`` is null if GitHub has reported on none of the jobs, and ``cost`` without a configured price.
+    The means of queue time and duration are null if no job's is known. With ``queue_estimated``, GitHub has reported
+    under 95 % of the queue times, and the others come from the runners' own times.
     """
 
     jobs: int
@@ -215,6 +217,9 @@ class FiguresDoc(Struct, frozen=True):
     lost: int
     runner_hours: float
     cost: float | None
+    mean_queue_seconds: int | None = None
+    mean_run_seconds: int | None = None
+    queue_estimated: bool = False
 
 
 class UsageLineDoc(Struct, frozen=True):
@@ -241,7 +246,11 @@ class UsageDayDoc(Struct, frozen=True):
 
 
 class WaitShareDoc(Struct, frozen=True):
-    """A part of the queue time: ``limit``, ``arc``, ``node``, ``start``, ``incident`` or ``unknown``."""
+    """A part of the queue time.
+
+    ``part`` is ``limit``, ``arc``, ``admission``, ``node``, ``start``, ``job_pod``, ``incident``, ``queued`` (late jobs
+    that have no runner yet) or ``unknown``.
+    """
 
     part: str
     title: str
@@ -254,7 +263,7 @@ class JobUsageDoc(Struct, frozen=True):
 
     ``repositories`` and ``workflows`` each add up to the ``total``. ``before`` is the total of the period before; null
     if that wasn't recorded. ``advice`` says what would shorten the largest of the ``waits``. ``notes`` say which
-    figures rest on a sample.
+    figures rest on a sample. Without a daemon, ``losses_known`` is false, and lost jobs count as failed.
     """
 
     total: FiguresDoc
@@ -265,6 +274,7 @@ class JobUsageDoc(Struct, frozen=True):
     waits: list[WaitShareDoc]
     advice: str
     notes: list[str]
+    losses_known: bool = True
 
 
 class PoolReviewDoc(Struct, frozen=True):

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from monitor.model.losses import LossCause
 from monitor.model.text import HOUR, count, name_list, span
+from monitor.records.objective import WHOLE
 from monitor.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
 from monitor.records.wording import kind_name
 from monitor.reports.markdown import minute, money, table, wrapped
@@ -22,14 +23,10 @@ def review_text(review: ReviewDoc) -> str:
 
 
 def _summary(review: ReviewDoc) -> Iterator[str]:
-    judged = [pool for pool in review.pools if pool.objective.met is not None]
-    met = sum(bool(pool.objective.met) for pool in judged)
     minutes = round(sum(incident.impact.job_minutes for incident in review.incidents))
     switches = ", ".join(f"{number} {prose(kind_name(kind))}" for kind, number in review.switches.items())
     lines = [
-        f"{met} of {count(len(judged), 'pool')} with jobs met the objective."
-        if judged
-        else "No job starts were recorded.",
+        *objective_sentences(review),
         f"{count(len(review.incidents), 'incident')}, at least {count(minutes, 'job-minute')} of queue time."
         if review.incidents
         else "No incidents.",
@@ -42,25 +39,42 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
     yield "\n".join(wrapped(line, "- ") for line in lines)
 
 
+def objective_sentences(review: ReviewDoc) -> Iterator[str]:
+    """Yield how many pools met their objective, and for which ones that can't be said."""
+    judged = [pool for pool in review.pools if pool.objective.met is not None]
+    unsure = [pool.name for pool in review.pools if pool.objective.met is None and pool.objective.jobs]
+    if judged:
+        met = sum(bool(pool.objective.met) for pool in judged)
+        yield f"{met} of {count(len(judged) + len(unsure), 'pool')} with jobs met the objective."
+    if unsure:
+        yield f"Not all jobs were seen, so there is no verdict for {prose(name_list(unsure))}."
+    if not (judged or unsure):
+        yield "No job starts were recorded."
+
+
 def _objectives(review: ReviewDoc) -> Iterator[str]:
     yield "## Queue time"
     yield objectives_table(review)
-    yield wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
     if any(pool.estimated for pool in review.pools):
-        yield wrapped("~ marks estimates: no source showed the queue for some of the time.")
+        yield wrapped("~ marks estimates: GitHub didn't report the queue time of every job.")
 
 
 def objectives_table(review: ReviewDoc) -> str:
     """Return each pool's queue time beside its objective, the pools that missed it first."""
     pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
-    return table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
+    partial = any(pool.objective.coverage < 100 * WHOLE for pool in pools)
+    columns = ("Pool", "Jobs seen", "p95", "Objective", "On time", "Coverage")[: 6 if partial else 5]
+    return table(columns, [_objective_row(pool)[: len(columns)] for pool in pools])
 
 
 def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:
     objective, about = pool.objective, "~" if pool.estimated else ""
-    result = f"{about}{objective.achieved:g}%{'' if objective.met else ' (too low)'}" if objective.jobs else "-"
+    result = (
+        f"{about}{objective.achieved:g}%{' (too low)' if objective.met is False else ''}" if objective.jobs else "-"
+    )
     p95 = "-" if pool.p95 is None else about + span(pool.p95)
-    return prose(pool.name), f"{objective.jobs:,}", p95, f"{objective.percent:g}% in {span(objective.within)}", result
+    wanted = f"{objective.percent:g}% in {span(objective.within)}"
+    return prose(pool.name), f"{objective.jobs:,}", p95, wanted, result, f"{int(objective.coverage)}%"
 
 
 def _incidents(review: ReviewDoc) -> Iterator[str]:
@@ -98,6 +112,6 @@ def _usage(review: ReviewDoc) -> Iterator[str]:
     yield "## Runner hours"
     yield table(columns, [row[: len(columns)] for row in rows])
     if not priced:
-        yield "Set `runner_hour_price` to get a cost estimate."
+        yield "For a cost estimate, add `--price` or set `runner_hour_price`."
     elif review.unpriced:
         yield wrapped(f"Excluded from the cost (no `runner_hour_price`): {prose(name_list(review.unpriced))}.")

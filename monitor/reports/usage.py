@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from monitor.model.text import span
 from monitor.records.schema import FiguresDoc, JobUsageDoc, ReviewDoc, UsageLineDoc, WaitShareDoc
 from monitor.reports.markdown import WIDTH, money, table, wrapped
 from monitor.reports.report import prose
@@ -18,9 +19,12 @@ def usage_sections(review: ReviewDoc) -> Iterator[str]:
     usage = review.job_usage
     if usage is not None and (usage.total.jobs or usage.total.runner_hours):
         yield from _waits(usage)
+        yield from _times("Repository", usage.repositories)
+        yield from _times("Workflow", usage.workflows)
         yield "## Usage by repository"
         yield _usage_table("Repository", usage, usage.repositories)
-        yield wrapped(_compared(usage))
+        if usage.before:
+            yield wrapped(_compared(usage.before))
         yield "## Usage by workflow"
         yield _usage_table("Workflow", usage, usage.workflows)
         yield from _pools(review)
@@ -55,23 +59,54 @@ def _usage_table(subject: str, usage: JobUsageDoc, lines: Sequence[UsageLineDoc]
     # Runners without a known job have hours and a cost, but no counts.
     rows += [(line.title, *_cells(usage, line.figures, line.before)[:-3], "", "", "") for line in lines[len(of_jobs) :]]
     rows.append(("Total", *_cells(usage, usage.total, usage.before)))
-    columns = (subject, *_columns(usage))
+    return _fitted((subject, *_columns(usage)), rows)
+
+
+def _times(subject: str, lines: Sequence[UsageLineDoc]) -> Iterator[str]:
+    """Yield the queue time and the duration of the lines whose jobs have waited most."""
+    named = [line for line in lines if line.kind == "jobs" and (line.figures.jobs or line.figures.mean_queue_seconds)]
+    named.sort(key=lambda line: -max(1, line.figures.jobs) * (line.figures.mean_queue_seconds or 0))
+    if named:
+        rows = [(line.title, *_time_cells(line.figures)) for line in named[:MOST_LINES]]
+        yield f"## Queue time and duration by {subject.lower()}"
+        yield _fitted((subject, "Jobs", "Mean queue time", "Mean duration"), rows)
+    if len(named) > MOST_LINES:
+        yield f"These are the {MOST_LINES} of {len(named):,} with the most queue time in total."
+
+
+def _time_cells(figures: FiguresDoc) -> tuple[str, ...]:
+    queued, ran = (
+        "-" if mean is None else span(mean) for mean in (figures.mean_queue_seconds, figures.mean_run_seconds)
+    )
+    return f"{figures.jobs:,}", f"~{queued}" if figures.queue_estimated else queued, ran
+
+
+def _fitted(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    """Return a table of figures whose titles are shortened to the width of a terminal."""
     figures_take = sum(max(map(len, column)) + len(" | ") for column in list(zip(columns, *rows, strict=True))[1:])
     titles = _shortened([row[0] for row in rows], max(_SHORTEST_NAME, WIDTH - figures_take))
     return table(columns, [(prose(title), *row[1:]) for title, row in zip(titles, rows, strict=True)], figures=True)
 
 
 def _columns(usage: JobUsageDoc) -> tuple[str, ...]:
-    before, cost = ["Before"] if usage.before else [], ["Cost"] if usage.total.cost is not None else []
+    before, cost = ["Change"] if usage.before else [], ["Cost"] if usage.total.cost is not None else []
     return "Hours", *before, *cost, "Jobs", "Failed", "Lost"
 
 
 def _cells(usage: JobUsageDoc, figures: FiguresDoc, before: FiguresDoc | None) -> tuple[str, ...]:
     """Return the cells of one line under the ``_columns`` of this usage."""
-    earlier = [_hours(before.runner_hours if before else 0.0)] if usage.before else []
+    earlier = [_change(figures.runner_hours, before.runner_hours if before else 0.0)] if usage.before else []
     cost = [money(figures.cost)] if usage.total.cost is not None else []
     failed = "-" if figures.failed is None else f"{figures.failed:,}"
-    return _hours(figures.runner_hours), *earlier, *cost, f"{figures.jobs:,}", failed, f"{figures.lost:,}"
+    lost = f"{figures.lost:,}" if usage.losses_known else "-"
+    return _hours(figures.runner_hours), *earlier, *cost, f"{figures.jobs:,}", failed, lost
+
+
+def _change(hours: float, before: float) -> str:
+    if not before:
+        return "new" if hours else "-"
+    percent = round(100 * (hours / before - 1))
+    return f"{percent:+,}%" if percent else "0%"
 
 
 def _hours(hours: float) -> str:
@@ -101,13 +136,11 @@ def _shortened(titles: list[str], room: int) -> list[str]:
     return [name if len(name) <= room else f"{name[:head]}...{name[-tail:]}" for name in names]
 
 
-def _compared(usage: JobUsageDoc) -> str:
-    if (before := usage.before) is None:
-        return "The period before wasn't recorded, so there is no comparison."
+def _compared(before: FiguresDoc) -> str:
     cost = "" if before.cost is None else f" It cost {money(before.cost)}."
     failed = "" if before.failed is None else f"{before.failed:,} failed, "
     jobs = f"Jobs in it: {before.jobs:,} ({failed}{before.lost:,} lost)."
-    return f'"Before" has the runner hours of the period before. {jobs}{cost}'
+    return f'"Change" compares the hours with the period before. {jobs}{cost}'
 
 
 def _pools(review: ReviewDoc) -> Iterator[str]:

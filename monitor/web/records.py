@@ -181,12 +181,14 @@ class RecordsApi:
 
     async def _report(self, request: Request, published: Published) -> msgspec.Raw:
         period, top = self._period(request, "7d"), _number(request, "top", _LINES_IN_A_REPORT, 0)
-        store, incidents = self._with_store(), published.records.incidents
+        repository, store, incidents = _repository(request), self._with_store(), published.records.incidents
 
         async def build(now: float) -> ReviewDoc:
-            return await review(Archive(store), incidents, published.fleet, now - period, now, JobLog(store), top)
+            return await review(
+                Archive(store), incidents, published.fleet, now - period, now, JobLog(store), top, repository=repository
+            )
 
-        return await self._reports.get((period, top), build)
+        return await self._reports.get((period, top, repository), build)
 
     async def _jobs(self, request: Request, published: Published) -> JobsDoc:
         now, query = self._clock.now(), request.query_params
@@ -277,16 +279,20 @@ def _time(request: Request, name: str, now: float, default: float) -> float:
     return (instant if instant.tzinfo else instant.replace(tzinfo=UTC)).timestamp()
 
 
+def _repository(request: Request) -> str:
+    if (name := request.query_params.get("repository", "")) and "/" not in name:
+        raise _RefusedError(400, "repository must be OWNER/REPOSITORY")
+    return name
+
+
 def _job_filter(request: Request, now: float) -> JobFilter:
-    pool, repository, outcome = (request.query_params.get(name, "") for name in ("pool", "repository", "outcome"))
+    pool, outcome = (request.query_params.get(name, "") for name in ("pool", "outcome"))
     since, until = _time(request, "since", now, 0.0), _time(request, "until", now, math.inf)
     if since >= until:
         raise _RefusedError(400, "since must be earlier than until")
-    if repository and "/" not in repository:
-        raise _RefusedError(400, "repository must be OWNER/REPOSITORY")
     if outcome and outcome not in list(Outcome):
         raise _RefusedError(400, f"outcome must be one of {', '.join(Outcome)}")
-    return JobFilter(since, until, pool, repository, Outcome(outcome) if outcome else None)
+    return JobFilter(since, until, pool, _repository(request), Outcome(outcome) if outcome else None)
 
 
 def paths(*schemas: Any) -> dict[str, Any]:
@@ -319,7 +325,11 @@ def paths(*schemas: Any) -> dict[str, Any]:
             "report",
             "Objectives, incidents, runner hours, cost and queue time; cached for a minute",
             report,
-            [_since("7d"), _count("top", "repositories and workflows to name in each list", _LINES_IN_A_REPORT, 0)],
+            [
+                _since("7d"),
+                _count("top", "repositories and workflows to name in each list", _LINES_IN_A_REPORT, 0),
+                _parameter("repository", "limit job_usage to this OWNER/REPOSITORY"),
+            ],
             invalid | {"404": "history is not available on this server"} | busy,
         ),
         JOBS: _get(

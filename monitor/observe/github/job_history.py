@@ -1,21 +1,24 @@
 """Read finished jobs from GitHub's history, for a report without a daemon.
 
 GitHub lists jobs only by run, so each run takes a request. The newest runs of all repositories are read first. If the
-requests run out, the result covers a shorter period, and all repositories alike.
+requests run out, the result covers a shorter period, and all repositories alike. Finished runs are cached, so
+the next call gets further.
 """
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import partial
 from typing import NamedTuple, TypeVar
 
 import msgspec
 
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.ports import Clock
-from monitor.model.signal import UnknownCause
-from monitor.model.text import count
+from monitor.model.text import HOUR, count, span
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.run_cache import RunCache
+from monitor.observe.github.run_jobs import with_smaller_pages
 from monitor.observe.github.runs_api import RunEntry, RunPage, jobs_path, runs_path
 from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.system.concurrency import gather_all
@@ -30,6 +33,15 @@ _PER_MINUTE = 800
 
 _AT_ONCE = 6
 _SAMPLED_WORKFLOWS = 10
+
+_RETRY_AFTER = (2.0, 10.0)
+"""Seconds before each further attempt of a request that has failed."""
+
+_MOST_FAILURES = 30
+"""Failed requests in a row after which GitHub counts as down, and none is repeated."""
+
+_LONGEST_PAUSE = 900.0
+"""Seconds for which a report waits in all because GitHub asks it to."""
 
 
 class Finished(NamedTuple):
@@ -50,7 +62,8 @@ class History:
         stopped: why ``since`` is later than was asked for, as a clause; empty if it is not.
         repositories: those that were searched. ``unreadable`` ones could not be.
         unused: those that were left out to save requests, because their newest runs had no wanted job.
-        unsearched: whether there are more repositories, for which the requests did not suffice.
+        unsearched: the number of further repositories, for which the requests did not suffice.
+        oldest_run_at: when the oldest of the ``read_runs`` was created.
     """
 
     since: float
@@ -59,9 +72,18 @@ class History:
     repositories: list[str] = field(default_factory=list)
     unreadable: list[str] = field(default_factory=list)
     unused: list[str] = field(default_factory=list)
-    unsearched: bool = False
+    unsearched: int = 0
+    read_runs: int = 0
+    oldest_run_at: float | None = None
     unread_runs: int = 0
     requests: int = 0
+
+    @property
+    def share(self) -> float:
+        """The share of the repositories, and of their runs from ``since`` on, that was read."""
+        missed = self.unsearched + len(self.unreadable)
+        repositories = 1 - missed / max(1, missed + len(self.repositories) + len(self.unused))
+        return repositories * (1 - self.unread_runs / max(1, self.read_runs + self.unread_runs))
 
 
 class _OutOfRequestsError(Exception):
@@ -106,7 +128,8 @@ class HistoryReader:
 
     Args:
         client: a new one, whose requests all count for this.
-        clock: for the pause that the secondary rate limit needs.
+        clock: for the pauses that GitHub needs.
+        cache: has what earlier reports have read.
         wanted: whether a job belongs in the result.
         say: shows a sentence that stays on the screen.
         show_progress: shows a few words that replace the previous ones.
@@ -117,6 +140,7 @@ class HistoryReader:
         self,
         client: GitHubClient,
         clock: Clock,
+        cache: RunCache,
         wanted: Callable[[WorkflowJobShape], bool],
         say: Callable[[str], None],
         show_progress: Callable[[str], None],
@@ -124,6 +148,9 @@ class HistoryReader:
     ) -> None:
         self._client = client
         self._clock = clock
+        self._cache = cache
+        self._failures = 0
+        self._resume_at = self._paused_for = 0.0
         self._wanted = wanted
         self._say = say
         self._show_progress = show_progress
@@ -143,9 +170,9 @@ class HistoryReader:
         try:
             names = [*repositories, *[name for owner in owners for name in await self._repositories_of(owner)]]
             listings = await self._first_pages(names, since, until, history)
-            if len(listings) > 1 and _requests_for(listings) > self._left:
+            if len(listings) > 1 and self._requests_for(listings, since) > self._left:
                 listings = await self._in_use(listings, history)
-            self._announce(listings)
+            self._announce(listings, since)
             await self._read_runs(listings, since, history)
             history.since = since
         except _OutOfRequestsError as error:
@@ -165,27 +192,54 @@ class HistoryReader:
         return self._allowed - self._sent
 
     async def _get(self, path: str, params: Mapping[str, str | int], shape: type[T]) -> T:
+        """Return one page. Wait for as long as GitHub asks, and repeat a request that fails."""
+        # A page of jobs that is too large fails every time, so its last attempt is left to a smaller one.
+        delays = iter(_RETRY_AFTER[:1] if shape is _JobPage else _RETRY_AFTER)
+        while True:
+            await self._wait_for_turn()
+            try:
+                # Each response is needed once, so the client keeps none.
+                reply = await self._client.get(path, {"per_page": PER_PAGE, **params}, fresh=True, shape=shape)
+            except Transient as error:
+                if error.retry_after is not None:
+                    self._pause(error.retry_after)
+                    continue
+                self._failures += 1
+                if (delay := next(delays, None)) is None or self._failures > _MOST_FAILURES:
+                    raise
+                await self._clock.sleep(delay)
+            else:
+                self._failures = 0
+                return reply.data
+
+    def _pause(self, seconds: float) -> None:
+        """Hold back all requests. Those that are refused together count once."""
+        now = self._clock.now()
+        resume_at = max(self._resume_at, now + max(seconds, _RETRY_AFTER[0]))
+        self._paused_for += resume_at - max(now, self._resume_at)
+        if self._paused_for > _LONGEST_PAUSE:
+            raise _OutOfRequestsError("GitHub refused further requests because of a rate limit")
+        if self._resume_at <= now:
+            self._say(f"GitHub asks for a pause. Continuing in {span(resume_at - now)}.")
+        self._resume_at = resume_at
+
+    async def _wait_for_turn(self) -> None:
         if self._left <= 0:
             raise _OutOfRequestsError("more would take over half of the requests that were left of the rate limit")
         self._sent += 1
+        while (wait := self._resume_at - self._clock.now()) > 0:
+            await self._clock.sleep(wait)
         while self._sent_in_minute >= _PER_MINUTE and (wait := self._minute_began + 60 - self._clock.now()) > 0:
             await self._clock.sleep(wait)
         if self._clock.now() >= self._minute_began + 60:
             self._minute_began, self._sent_in_minute = self._clock.now(), 0
         self._sent_in_minute += 1
-        try:
-            # Each response is needed once, so none is cached.
-            return (await self._client.get(path, {**params, "per_page": PER_PAGE}, fresh=True, shape=shape)).data
-        except Transient as error:
-            if error.cause is UnknownCause.RATE_LIMITED:
-                raise _OutOfRequestsError("GitHub refused further requests because of a rate limit") from None
-            raise
 
     async def _repositories_of(self, owner: str) -> list[str]:
-        """Return an organisation's repositories, most recently pushed first, and a few more than can be searched."""
+        """Return an organisation's repositories, most recently pushed first, with a tenth of the requests at most."""
         names: list[str] = []
         page = 1
-        while len(names) <= self._allowed // 4:
+        while page <= max(1, self._allowed // 10):
             params: dict[str, str | int] = {"sort": "pushed", "direction": "desc", "page": page}
             listed = await self._get(f"/orgs/{owner}/repos", params, list[_Repository])
             names += [repository.full_name for repository in listed if not repository.archived]
@@ -194,15 +248,32 @@ class HistoryReader:
             page += 1
         return list(dict.fromkeys(names))
 
+    def _to_search(self, names: Sequence[str], since: float) -> tuple[Sequence[str], list[str]]:
+        """Return the repositories to search, and others that a search of the last hour has found without runs.
+
+        They get a quarter of the requests. Those that are known to have runs may take two more quarters, so that a
+        second report, which has fewer requests left, keeps the repositories of the first and adds new ones.
+        """
+        quarter = max(1, self._allowed // 4)
+        if len(names) <= quarter:
+            return names, []
+        last, recently = {name: self._cache.last_search(name) for name in names}, self._clock.now() - HOUR
+        active = [name for name in names if last[name].runs]
+        others = sorted((name for name in names if not last[name].runs), key=lambda name: last[name].at)
+        quiet = {name for name in others if last[name].at > recently and last[name].since <= since}
+        return [*active, *[name for name in others if name not in quiet][:quarter]][: 3 * quarter], sorted(quiet)
+
     async def _first_pages(self, names: Sequence[str], since: float, until: float, history: History) -> list[_Listing]:
-        """List the newest runs of each repository, with at most a quarter of the requests."""
-        listings = [_Listing(name, until) for name in names[: max(1, self._allowed // 4)]]
-        history.unsearched = len(listings) < len(names)
+        """List the newest runs of each repository."""
+        searched, quiet = self._to_search(names, since)
+        listings = [_Listing(name, until) for name in searched]
+        history.unsearched = len(names) - len(searched) - len(quiet)
         errors: list[MonitorError] = []
 
         async def first_page(listing: _Listing) -> None:
             try:
                 await self._next_page(listing, since)
+                self._cache.note_search(listing.repository, since, listing.total)
             except MonitorError as error:
                 errors.append(error)
                 history.unreadable.append(listing.repository)
@@ -212,7 +283,7 @@ class HistoryReader:
             await gather_all(map(first_page, listings[start : start + _AT_ONCE]))
         if errors and len(errors) == len(listings):
             raise errors[0]
-        history.repositories = [each.repository for each in listings if each.repository not in history.unreadable]
+        history.repositories = [name for name in (*searched, *quiet) if name not in history.unreadable]
         return [listing for listing in listings if listing.runs]
 
     async def _next_page(self, listing: _Listing, since: float) -> None:
@@ -258,8 +329,13 @@ class HistoryReader:
                 return True
         return False
 
-    def _announce(self, listings: Sequence[_Listing]) -> None:
-        runs, needed = sum(listing.total for listing in listings), _requests_for(listings)
+    def _requests_for(self, listings: Sequence[_Listing], since: float) -> int:
+        """Return about how many more requests these runs take: one for each new one, and for each further page."""
+        new = (max(0, listing.total - self._cache.count(listing.repository, since)) for listing in listings)
+        return sum(new) + sum(listing.total // PER_PAGE for listing in listings)
+
+    def _announce(self, listings: Sequence[_Listing], since: float) -> None:
+        runs, needed = sum(listing.total for listing in listings), self._requests_for(listings, since)
         where = count(len(listings), "repository", "repositories")
         text = f"Reading {count(runs, 'workflow run')} in {where} takes about {count(needed, 'request')}."
         if needed > self._left:
@@ -277,6 +353,7 @@ class HistoryReader:
             history.unread_runs += sum(jobs is None for jobs in results)
             history.runs += [Finished(*run, jobs) for run, jobs in zip(batch, results, strict=True) if jobs]
             history.since, done = batch[-1][1].created_at.timestamp(), done + len(batch)
+            history.read_runs, history.oldest_run_at = done - history.unread_runs, history.since
 
     async def _next_runs(self, listings: Sequence[_Listing], since: float) -> list[tuple[str, RunEntry]]:
         """Take the newest few runs of all repositories off their lists."""
@@ -300,24 +377,26 @@ class HistoryReader:
         """Return the wanted jobs of all attempts of a run; None if they can't be read."""
         if run.id in self._sampled:
             return self._sampled.pop(run.id)
-        jobs: list[WorkflowJobShape] = []
-        page = 1
-        # A skipped run has had no runner.
-        while run.conclusion != "skipped" or run.run_attempt > 1:
+        if run.conclusion == "skipped" and run.run_attempt == 1:  # it has had no runner
+            return []
+        jobs = self._cache.jobs(repository, run)
+        if jobs is None:
             try:
-                listed = await self._get(jobs_path(repository, run.id), {"filter": "all", "page": page}, _JobPage)
+                jobs = await with_smaller_pages(partial(self._all_pages, jobs_path(repository, run.id)))
             except MonitorError:
                 return None
-            jobs += listed.jobs
-            if not listed.jobs or len(jobs) >= listed.total_count:
-                break
-            page += 1
+            self._cache.keep(repository, run, jobs)
         return list(filter(self._wanted, jobs))
 
-
-def _requests_for(listings: Sequence[_Listing]) -> int:
-    """Return about how many more requests these runs take: one each, and one for each further page of them."""
-    return sum(listing.total + listing.total // PER_PAGE for listing in listings)
+    async def _all_pages(self, path: str, size: int) -> list[WorkflowJobShape]:
+        jobs: list[WorkflowJobShape] = []
+        page = 1
+        while True:
+            listed = await self._get(path, {"filter": "all", "page": page, "per_page": size}, _JobPage)
+            jobs += listed.jobs
+            if not listed.jobs or len(jobs) >= listed.total_count:
+                return jobs
+            page += 1
 
 
 def _timestamp(at: float) -> str:

@@ -8,9 +8,11 @@ import { card, empty, quiet } from "./parts.js";
 import { clock, day, span } from "./time.js";
 import { ROUTINE, SWITCH, count, percent } from "./words.js";
 
-const RANGES = { day: "Day", week: "Week", month: "Month" };
+const RANGES = { day: "Day", week: "Week", month: "30 days" };
 
 const QUEUE_TIME = [{ field: "p95", shape: "area", name: "main", label: "95th percentile" }, { field: "p50", shape: "line", name: "second", label: "Median" }];
+// If many intervals have no job, lines fall apart into dots. The median comes first, to be drawn on top.
+const SPARSE_QUEUE_TIME = QUEUE_TIME.map((layer) => ({ ...layer, shape: "bars" })).reverse();
 const JOBS = [
   { field: "running", shape: "area", name: "main", label: "Running" },
   { field: "queued", shape: "line", name: "queued", label: "Queued" },
@@ -45,8 +47,9 @@ function moment(at) {
   return `${day(at)}, ${clock(at)} UTC`;
 }
 
-function attainment({ achieved, jobs, within }) {
-  return achieved === null ? null : `${percent(achieved)} of ${count(jobs, "job")} started within ${span(within)}`;
+function attainment({ achieved, jobs, within, estimated, coverage }) {
+  const covered = coverage < 100 ? ` (${percent(coverage)} of the time covered)` : "";
+  return achieved === null ? null : `${estimated ? "~" : ""}${percent(achieved)} of ${count(jobs, "job")} started within ${span(within)}${covered}`;
 }
 
 function charts(series, cursor) {
@@ -63,8 +66,9 @@ function charts(series, cursor) {
       description: `${title}. Peaks: ${layers.map((layer) => `${layer.label} ${known(layer) ? format(peak(layer)) : "no data"}`).join(", ")}. Use the arrow keys to read values.`,
     }));
   const { within } = series.objective;
+  const sparse = series.points.filter((point) => point.jobs).length < 0.8 * series.points.length;
   return [
-    figure("Queue time", QUEUE_TIME, span, { height: 190, axis: durationAxis(Math.max(within, peak(...QUEUE_TIME))), threshold: within, marks }),
+    figure("Queue time", sparse ? SPARSE_QUEUE_TIME : QUEUE_TIME, span, { height: 190, axis: durationAxis(Math.max(within, peak(...QUEUE_TIME))), threshold: within, marks }),
     figure("Jobs", JOBS, String, { height: 170, axis: countAxis(peak(...JOBS)) }),
     known(FAILURES[0]) ? figure("Failed jobs", FAILURES, String, { height: 120, axis: countAxis(peak(...FAILURES)) })
       : h("div", {}, h("h3", {}, "Failed jobs"), h("p", { class: "quiet" }, "Job failures aren't being tracked. To track them, enable webhooks or listener metrics.")),

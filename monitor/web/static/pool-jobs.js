@@ -1,4 +1,4 @@
-// A pool's lost jobs and longest waits, from the job log.
+// The lost jobs and longest waits of a pool or a repository, from the job log.
 
 import { resource } from "./api.js";
 import { h } from "./dom.js";
@@ -7,17 +7,29 @@ import { span, stamp } from "./time.js";
 import { capital, sentence } from "./words.js";
 
 const SHOWN = 5;
-const PARTS = { limit: "at maxRunners", arc: "waiting for ARC", node: "waiting for a node", start: "for image and start", connect: "connecting" };
+const PARTS = {
+  limit: "at maxRunners", arc: "waiting for ARC", admission: "waiting for pod admission", node: "waiting for a node",
+  start: "for image and start", connect: "connecting", job_pod: "waiting for its job pod",
+};
 
 export function poolJobs(pool) {
-  const load = (query) => resource(`/api/v1/jobs?${new URLSearchParams({ pool, since: "7d", limit: SHOWN, ...query })}`, 120);
+  return jobCards({ pool, since: "7d" });
+}
+
+function quoted(word) {
+  return /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+export function jobCards(filter) {
+  const { pool, repository, since } = filter;
+  const load = (query) => resource(`/api/v1/jobs?${new URLSearchParams({ ...filter, limit: SHOWN, ...query })}`, 120);
   const [lost, longest] = [load({ outcome: "lost" }), load({ order: "longest-wait" })];
-  const quoted = /^[\w.-]+$/.test(pool) ? pool : `'${pool.replaceAll("'", "'\\''")}'`;
+  const selection = [pool && quoted(pool), repository && `--repository ${quoted(repository)}`].filter(Boolean).join(" ");
   return h("div", { class: "side-by-side", "data-key": "jobs" },
-    card("Lost jobs", quiet("Last 7 days"), list(lost, "No lost jobs were recorded.", (job) => sentence(capital(job.cause.replaceAll("-", " ")))),
-      lost.data?.next ? h("p", { class: "row" }, command(`arc-monitor history --jobs ${quoted} --outcome lost --since 7d`)) : null,
+    card("Lost jobs", repository ? null : quiet("Last 7 days"), list(lost, "No lost jobs were recorded.", (job) => sentence(capital(job.cause.replaceAll("-", " ")))),
+      lost.data?.next ? h("p", { class: "row" }, command(`arc-monitor history --jobs ${selection} --outcome lost --since ${since}`)) : null,
       lost.data?.notes.length ? h("p", { class: "quiet footnote" }, lost.data.notes.join(" ")) : null),
-    card("Longest queue times", h("a", { href: `/usage?${new URLSearchParams({ pool })}` }, "Show usage"), list(longest, "No queue times were recorded in the last 7 days.", waited)));
+    card("Longest queue times", repository ? null : h("a", { href: `/usage?${new URLSearchParams({ pool })}` }, "Show usage"), list(longest, "No queue times were recorded.", waited)));
 }
 
 function list({ data, error }, none, detail) {
@@ -30,7 +42,8 @@ function list({ data, error }, none, detail) {
   }));
 }
 
-function waited({ queue_seconds: seconds, waited: parts }) {
+function waited({ queue_seconds: reported, estimated_queue_seconds: estimated, waited: parts }) {
+  const seconds = reported ?? estimated;
   const [part, most] = Object.entries(parts).reduce((found, entry) => (entry[1] > found[1] ? entry : found));
-  return [h("strong", {}, span(seconds)), PARTS[part] ? `, ${Math.round((100 * most) / seconds)}% of it ${PARTS[part]}.` : "."];
+  return [h("strong", {}, reported === null ? "~" : "", span(seconds)), PARTS[part] ? `, ${Math.round((100 * most) / seconds)}% of it ${PARTS[part]}.` : "."];
 }

@@ -133,7 +133,7 @@ function timeCell(row) {
 export function achieved({ achieved: value, met, estimated, coverage }) {
   if (value === null) return missing("No jobs");
   const shown = estimated ? h("span", { title: "Estimated" }, `~${percent(value)}`) : percent(value);
-  if (met === null) return h("span", { title: `All jobs were visible for only ${percent(coverage)} of the time` }, shown, " ", h("small", { class: "quiet" }, `${Math.floor(coverage)}% seen`));
+  if (met === null) return h("span", { title: `All jobs were visible for only ${percent(coverage)} of the time` }, shown, " ", h("small", { class: "quiet" }, `${Math.floor(coverage)}% covered`));
   return met ? shown : h("span", { class: "state tone-warn", title: "Objective missed" }, shown, sign("warn"), h("span", { class: "hidden" }, "objective missed"));
 }
 

@@ -5,7 +5,8 @@ import { resource } from "./api.js";
 import { cardWidth, chart, countAxis } from "./chart.js";
 import { h, svg } from "./dom.js";
 import { card, empty, figures, fold, heading, missing, poolPath, quiet, table } from "./parts.js";
-import { day } from "./time.js";
+import { jobCards } from "./pool-jobs.js";
+import { day, span } from "./time.js";
 import { amount, count, money, percent } from "./words.js";
 
 const PERIODS = { "1d": "Day", "7d": "Week", "14d": "14 days", "30d": "30 days" };
@@ -16,9 +17,10 @@ const RELOAD_SECONDS = 300;
 
 export function usage(status) {
   const since = Object.hasOwn(PERIODS, option("since")) ? option("since") : "7d";
-  const { data, error } = resource(`/api/v1/report?since=${since}`, RELOAD_SECONDS);
-  const name = option("pool");
-  const head = heading("Usage", "Where runner hours, money and queue time went.",
+  const [name, repository] = [option("pool"), option("repository")];
+  const { data, error } = resource(`/api/v1/report?${new URLSearchParams({ since, ...(repository && { repository }) })}`, RELOAD_SECONDS);
+  const about = repository ? h("a", { href: withOptions({ repository: "", all: "" }) }, "Show all repositories") : "Where runner hours, money and queue time went.";
+  const head = heading(repository ? `Usage of ${repository}` : "Usage", about,
     h("div", { class: "usage-tools" }, poolChoice(status, name), segments("Period", "since", PERIODS, since)));
   if (!data) return [head, card("Usage", null, empty(error ? `Can't load the usage: ${error}.` : "Loading…"))];
   const pools = data.pools.filter((pool) => !name || pool.name === name);
@@ -28,11 +30,12 @@ export function usage(status) {
   if (!found) return [head, card("Usage", null, empty(pools.length ? "No jobs were recorded in this period." : `There is no pool named ${name}.`)), remarks];
   return [
     head,
-    keyFigures(pools, found),
+    keyFigures(repository ? queueTime(found.total) : onTime(pools), found),
     remarks,
+    breakdown(found, repository),
+    repository ? jobCards({ repository, since, ...(name && { pool: name }) }) : null,
     waits(found, name),
     days(found, data),
-    breakdown(found),
     name || pools.length < 2 ? null : byPool(pools, found),
   ];
 }
@@ -42,7 +45,7 @@ export function thisWeek() {
   const { data } = resource("/api/v1/report?since=7d&top=0", RELOAD_SECONDS);
   if (!data?.job_usage) return null;
   return h("section", { class: "week", "aria-label": "Last 7 days", "data-key": "week" },
-    h("header", {}, h("h2", {}, "Last 7 days"), h("a", { href: "/usage" }, data.notes.length ? "Some jobs may be missing" : "Show usage")), keyFigures(data.pools, data.job_usage));
+    h("header", {}, h("h2", {}, "Last 7 days"), h("a", { href: "/usage" }, data.notes.length ? "Some jobs may be missing" : "Show usage")), keyFigures(onTime(data.pools), data.job_usage));
 }
 
 function segments(label, name, choices, current) {
@@ -63,28 +66,52 @@ function unpriced(report, pools) {
   return priced && without.length ? [`The cost leaves out ${count(without.length, "pool")} without a runner_hour_price.`] : [];
 }
 
-function keyFigures(pools, { total, before, repositories }) {
+function onTime(pools) {
   const judged = pools.map((pool) => pool.objective).filter((objective) => objective.jobs);
+  if (!judged.length) return ["On time", missing(), null];
   const jobs = judged.reduce((sum, objective) => sum + objective.jobs, 0);
-  const onTime = judged.reduce((sum, objective) => sum + objective.jobs * objective.achieved, 0) / jobs;
-  const missed = judged.filter((objective) => !objective.met).length;
-  const verdict = judged.length === 1 ? (missed ? "Objective missed" : "Objective met") : missed ? `${count(missed, "pool")} missed the objective` : "All objectives met";
+  const share = judged.reduce((sum, objective) => sum + objective.jobs * objective.achieved, 0) / jobs;
+  return ["On time", `${judged.some((objective) => objective.estimated) ? "~" : ""}${percent(Math.floor(share * 10 + 1e-6) / 10)}`, verdict(judged)];
+}
+
+function verdict(objectives) {
+  const [missed, unsure] = [false, null].map((met) => objectives.filter((objective) => objective.met === met).length);
+  const seen = Math.floor(Math.min(...objectives.map((objective) => objective.coverage)));
+  if (objectives.length === 1) return missed ? "Objective missed" : unsure ? `Only ${seen}% of the time covered` : "Objective met";
+  if (missed) return `${count(missed, "pool")} missed the objective`;
+  return unsure ? `${count(unsure, "pool")} only partly covered (${seen}%)` : "All objectives met";
+}
+
+function queueTime(total) {
+  return ["Mean queue time", mean(total.mean_queue_seconds, total.queue_estimated), total.mean_run_seconds === null ? null : `Mean duration ${span(total.mean_run_seconds)}`];
+}
+
+function mean(seconds, estimated = false) {
+  return seconds === null ? missing() : `${estimated ? "~" : ""}${span(seconds)}`;
+}
+
+function change(now, before) {
+  if (!before) return now ? "new" : "";
+  const share = Math.round(100 * (now / before - 1));
+  return `${share > 0 ? "+" : share < 0 ? "−" : "±"}${amount(Math.abs(share))}%`;
+}
+
+function keyFigures(waiting, { total, before, repositories }) {
   const idle = repositories.find((line) => line.kind === "idle")?.figures.runner_hours;
-  const earlier = (field, format) => ((before?.[field] ?? null) === null ? null : `${format(before[field])} before`);
+  const earlier = (field) => (before?.[field] ? `${change(total[field], before[field])} vs. before` : null);
   const joined = (...notes) => notes.filter(Boolean).join(" · ");
   return figures([
-    ["Jobs", amount(total.jobs), joined(earlier("jobs", amount), total.lost && `${amount(total.lost)} lost`)],
-    ["On time", jobs ? `${judged.some((objective) => objective.estimated) ? "~" : ""}${percent(Math.floor(onTime * 10 + 1e-6) / 10)}` : missing(), jobs ? verdict : null],
-    ["Runner hours", amount(total.runner_hours), joined(earlier("runner_hours", amount), idle && `${Math.round((100 * idle) / total.runner_hours)}% idle`)],
-    ["Estimated cost", total.cost === null ? missing("No price") : money(total.cost), total.cost === null ? "Set runner_hour_price" : earlier("cost", money)],
+    ["Jobs", amount(total.jobs), joined(earlier("jobs"), total.lost && `${amount(total.lost)} lost`)],
+    waiting,
+    ["Runner hours", amount(total.runner_hours), joined(earlier("runner_hours"), idle && `${Math.round((100 * idle) / total.runner_hours)}% idle`)],
+    ["Estimated cost", total.cost === null ? missing("No price") : money(total.cost), total.cost === null ? "Set runner_hour_price" : earlier("cost")],
   ]);
 }
 
-/** Return a bar of `value`, with a mark at the value `before`. The page's policy forbids widths in style attributes. */
-function bar(value, most, name, before = null) {
+/** Return a bar of `value`. The page's policy forbids widths in style attributes. */
+function bar(value, most, name) {
   const at = (length) => `${Math.min(100, (100 * length) / (most || 1)).toFixed(1)}%`;
-  return svg("svg", { class: "bar", "aria-hidden": "true" }, svg("rect", { class: name, y: 2, width: at(value), height: 8, rx: 2 }),
-    before ? svg("line", { x1: at(before), x2: at(before), y1: 0, y2: 12 }) : null);
+  return svg("svg", { class: "bar", "aria-hidden": "true" }, svg("rect", { class: name, y: 2, width: at(value), height: 8, rx: 2 }));
 }
 
 function largest(shares) {
@@ -112,39 +139,43 @@ function days({ days: points }, { since, until }) {
     chart(series, { width: cardWidth(), height: 150, axis: countAxis(most), layers, bands: [], marks: [], description, daily: true })));
 }
 
-function breakdown(found) {
-  const group = Object.hasOwn(GROUPS, option("by")) ? option("by") : "repositories";
+function breakdown(found, repository) {
+  const group = repository ? "workflows" : Object.hasOwn(GROUPS, option("by")) ? option("by") : "repositories";
   const ofJobs = found[group].filter((line) => line.kind === "jobs");
   const rest = found[group].slice(ofJobs.length);
-  const most = Math.max(...found[group].flatMap((line) => [line.figures.runner_hours, line.before?.runner_hours ?? 0]));
+  const most = Math.max(...found[group].map((line) => line.figures.runner_hours));
   const all = option("all") || ofJobs.length <= LINES_SHOWN + 3;
   const more = all ? [] : [[h("a", { href: withOptions({ all: "1" }) }, `Show ${ofJobs.length - LINES_SHOWN} more`), ...columns(found).map(() => "")]];
-  const row = (line) => [line.title, ...cells(found, line, most)];
-  return card("Runner hours", segments("Group by", "by", GROUPS, group), h("div", { class: "figures-table" },
+  const title = (line) => (repository ? line.workflow ?? line.title
+    : line.repository ? h("a", { href: withOptions({ repository: line.repository, all: "" }) }, line.title) : line.title);
+  const row = (line) => [title(line), ...cells(found, line, most)];
+  return card(group === "workflows" ? "Workflows" : "Repositories", repository ? null : segments("Group by", "by", GROUPS, group), h("div", { class: "figures-table usage-table" },
     table(`Usage by ${GROUPS[group].toLowerCase()}`, [GROUPS[group], ...columns(found)], [
       ...(all ? ofJobs : ofJobs.slice(0, LINES_SHOWN)).map(row), ...more, ...rest.map(row),
       [h("strong", {}, "Total"), ...cells(found, { kind: "total", figures: found.total, before: found.before }, most)],
-    ])), found.before ? h("p", { class: "quiet footnote" }, "Small figures, and marks on bars, show the period before.") : null);
+    ])), h("p", { class: "quiet footnote" }, "Queued and Duration are means per job.", found.before ? " Percentages compare the hours with the period before." : null));
 }
 
+/** A phone has no room for the last three columns. */
 function columns({ total }) {
-  return ["Hours", ...(total.cost === null ? [] : ["Cost"]), "Jobs", "Failed", "Lost"];
+  return ["Hours", ...(total.cost === null ? [] : ["Cost"]), "Queued", "Duration", "Jobs", "Failed", "Lost"];
 }
 
 function cells({ total }, { kind, figures: now, before }, most) {
   const withoutJobs = kind === "idle" || kind === "unlogged";
-  const cell = (field, format) => (now[field] === null ? missing() : [format(now[field]),
-    (before?.[field] ?? null) === null ? null : h("small", { class: "quiet" }, h("span", { class: "hidden" }, ", before "), format(before[field]))]);
+  const cell = (field, format = amount) => (now[field] === null ? missing() : format(now[field]));
+  const ofJobs = [mean(now.mean_queue_seconds, now.queue_estimated), mean(now.mean_run_seconds), cell("jobs"), cell("failed"), cell("lost")];
   return [
-    h("span", { class: "with-bar" }, kind === "total" ? null : bar(now.runner_hours, most, withoutJobs ? "series-faint" : "series-main", before?.runner_hours), h("span", {}, cell("runner_hours", amount))),
+    h("span", { class: "with-bar" }, kind === "total" ? null : bar(now.runner_hours, most, withoutJobs ? "series-faint" : "series-main"),
+      h("span", {}, cell("runner_hours")), before ? h("small", { class: "quiet" }, change(now.runner_hours, before.runner_hours)) : null),
     ...(total.cost === null ? [] : [cell("cost", money)]),
-    ...["jobs", "failed", "lost"].map((field) => (withoutJobs ? "" : cell(field, amount))),
+    ...ofJobs.map((shown) => (withoutJobs ? "" : shown)),
   ];
 }
 
 function byPool(pools, fleet) {
   const used = pools.filter((pool) => pool.job_usage).sort((one, other) => other.job_usage.total.runner_hours - one.job_usage.total.runner_hours);
-  const most = Math.max(...used.flatMap(({ job_usage: own }) => [own.total.runner_hours, own.before?.runner_hours ?? 0]));
+  const most = Math.max(...used.map((pool) => pool.job_usage.total.runner_hours));
   const list = (items) => h("div", { class: "figures-table optional-end" }, table("Usage by pool", ["Pool", ...columns(fleet), "Most queue time"], items.map(({ name, job_usage: own }) => [
     h("a", { href: withOptions({ pool: name, all: "" }) }, name), ...cells(fleet, { kind: "jobs", figures: own.total, before: own.before }, most),
     own.waits.length ? largest(own.waits).title : null,

@@ -125,9 +125,9 @@ def test_first_screen_shows_all_five_problems_worst_first(browser: Browser, flee
 def test_charts_have_three_ranges_with_overflows_and_failovers(browser: Browser, fleet: Shown) -> None:
     page = fleet.open(browser, f"pools/{fleet.pool}")
     queue_time = page.get_by_role("img", name="Queue time")
-    for label, failovers in (("Day", 1), ("Week", 2), ("Month", 3)):
+    for label, name, failovers in (("Day", "day", 1), ("Week", "week", 2), ("30 days", "month", 3)):
         page.get_by_role("link", name=label, exact=True).click()
-        expect(page).to_have_url(f"{fleet.site.url}pools/{fleet.pool}?range={label.lower()}")
+        expect(page).to_have_url(f"{fleet.site.url}pools/{fleet.pool}?range={name}")
         expect(queue_time.locator(".mark-label")).to_have_text(["Failover"] * failovers)
         expect(queue_time.locator(".band-incident")).to_have_count(failovers + 1)
         expect(queue_time.locator(".band-overflow").first).to_be_attached()

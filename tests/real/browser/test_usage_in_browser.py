@@ -87,6 +87,16 @@ def test_view_has_its_answer_fits_and_is_accessible(browser, site, view, path, t
     page.close()
 
 
+def test_repository_links_to_its_workflows_and_longest_waits_and_fits_a_phone(browser, site):
+    page = visit(browser, site, f"usage?pool={site.pools[0]}", viewport={"width": 390, "height": 800})
+    page.get_by_role("link", name="acme/api", exact=True).click()
+    expect(page.get_by_role("rowheader", name="release.yml", exact=True)).to_be_visible()
+    waits = page.get_by_role("region", name="Longest queue times").get_by_role("listitem")
+    expect(waits).to_contain_text(["acme/api: "] * 5)
+    assert page.locator(".usage-table table").evaluate("table => table.getBoundingClientRect().right") <= 390
+    page.close()
+
+
 def test_pool_and_grouping_are_in_the_address(browser, site):
     page = visit(browser, site, "usage")
     page.get_by_label("Pool", exact=True).select_option(site.pools[0])

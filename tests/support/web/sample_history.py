@@ -30,7 +30,10 @@ def with_past(status: Status, pool: str) -> Status:
         hourly = {at: dice.choice((10, 20, 20, 20, 40) * 14 + (600,)) for at in range(hour - 23 * HOUR, hour + 1, HOUR)}
         late = 400 if name == pool else dice.randrange(5, 150)
         trends[name] = Trend(
-            hour, _sample(dice, hour, 0, counted=False), hourly=hourly, daily={hour // DAY * DAY: (5000, 5000 - late)}
+            hour,
+            _sample(dice, hour, 0, counted=False),
+            hourly=hourly,
+            daily={hour // DAY * DAY: Sample(DAY, (5000,), 5000 - late)},
         )
     cluster = status.fleet.pools[pool].members[0].cluster
     cause = Cause("RunnersPending", "Runners aren't starting", "20 runner pods were Pending: Insufficient cpu.")

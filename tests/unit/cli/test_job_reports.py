@@ -7,6 +7,7 @@ import json
 import time
 
 import pytest
+import yaml
 from support import samples
 from support.web import sample_jobs
 from support.web.sample_jobs import row
@@ -14,6 +15,7 @@ from support.web.sample_jobs import row
 from monitor.cli.options import Exit
 from monitor.model.job_log import GapReason, LogGap
 from monitor.model.text import DAY, HOUR
+from monitor.records import job_parts
 from monitor.status.build import packed
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
@@ -84,6 +86,22 @@ def test_printed_cursor_leads_to_the_older_jobs(here, stored):
     first = here("history", "--jobs", "-n", "2")
     second = here("history", "--jobs", *first.err.split()[-2:])
     assert ("old" in first.out, "old" in second.out, "broken" in second.out, second.err) == (False, True, False, "")
+
+
+@pytest.mark.parametrize("limit", [0, 5, 10, 23])
+def test_every_format_has_the_same_jobs_across_parts(here, stored, monkeypatch, limit):
+    monkeypatch.setattr(job_parts, "PART_ROWS", 5)
+    rows = [row(time.time() - 60 * number, name=f'job-{number}: "\u00e4\u009b') for number in range(1, 24)]
+    stored(rows)
+    options = ["history", "--jobs", *(["-n", str(limit)] if limit else ["--outcome", "lost"]), "-o"]
+    text, runners = here(*options, "json").out, [one.runner for one in rows[:limit]]
+    found = json.loads(text)
+    assert text == json.dumps(found, indent=2) + "\n"
+    assert ([job["runner"] for job in found["jobs"]], bool(found["next"])) == (runners, 0 < limit < 23)
+    assert yaml.safe_load(here(*options, "yaml").out) == found
+    assert [job["runner"] for job in csv.DictReader(io.StringIO(here(*options, "csv").out))] == runners
+    names = [word for word in here(*options, "table").out.split() if word.startswith("job-")]
+    assert names == [f"job-{number}:" for number in range(limit, 0, -1)]
 
 
 def test_table_fits_80_columns_and_names_gaps(here, stored):

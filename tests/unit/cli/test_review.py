@@ -72,6 +72,38 @@ def test_history_keeps_its_columns_in_80(here, monkeypatch):
     assert {row.index("linux@eu-west") for row in rows if "linux@eu-west" in row} == {head.index("Event")}
 
 
-@pytest.mark.parametrize("command", ["report", "report s-1 --since 7d", "report --since soon", "history --since 0s"])
-def test_a_missing_or_invalid_period_is_a_usage_error(here, command):
+@pytest.mark.parametrize(
+    "command",
+    [
+        "report --price nan",
+        "report --price -1",
+        "report s-1 --price 1",
+        "report s-1 --since 7d",
+        "report --since soon",
+        "history --since 0s",
+    ],
+)
+def test_invalid_period_or_price_is_a_usage_error(here, command):
     assert here(*command.split()).code == Exit.USAGE
+
+
+@pytest.mark.parametrize(("options", "cost"), [("", 2), ("linux", 2), ("--price 3", 12), ("--price 0", None)])
+def test_report_covers_the_last_week_at_the_given_price(here, options, cost):
+    (region,) = json.loads(here("report", *options.split(), "-o", "json").out)["regions"]
+    assert (region["runner_hours"], region["cost"]) == (4, cost)
+
+
+def test_history_takes_format_too(here):
+    assert len(json.loads(here("history", "--format", "json").out)) == 3
+
+
+def test_partly_covered_pool_gets_no_verdict(here, tmp_path):
+    async def add():
+        store = SqliteStore.open(str(tmp_path / "state.db"), SystemClock())
+        await Archive(store).add(time.time() - 60, time.time(), {"linux": Sample(300, partial=300, absent=300)})
+        await store.close()
+
+    asyncio.run(add())
+    text = " ".join(here("report").out.split())
+    assert "there is no verdict for linux" in text
+    assert "| ~100% | 50%" in text

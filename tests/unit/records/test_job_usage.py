@@ -5,11 +5,13 @@ from support import samples
 from support.clock import FakeClock
 from support.web.sample_jobs import row, rows_of, store_rows, store_samples
 
+from monitor.model.job_log import GapReason, LogGap
 from monitor.model.records import Cause, IncidentState, JobIncident, Usage
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import Archive
 from monitor.records.job_log import JobLog
-from monitor.records.job_usage import Period, job_usage
+from monitor.records.job_period import Period
+from monitor.records.job_usage import job_usage
 from monitor.records.review import review
 from monitor.store.sqlite import SqliteStore
 
@@ -18,11 +20,19 @@ pytestmark = pytest.mark.anyio
 NOW = 20_000 * DAY + 15 * HOUR
 
 
-async def reviewed(rows, days, *, incidents=(), sampled=None, **log):
+async def reviewed(rows, days, *, incidents=(), sampled=None, repository="", **log):
     store = SqliteStore.in_memory(FakeClock(NOW))
     await store_rows(store, rows, NOW, **log)
     await store_samples(store, sampled or rows, step=3 * HOUR)
-    found = await review(Archive(store), incidents, samples.all_healthy().fleet, NOW - days * DAY, NOW, JobLog(store))
+    found = await review(
+        Archive(store),
+        incidents,
+        samples.all_healthy().fleet,
+        NOW - days * DAY,
+        NOW,
+        JobLog(store),
+        repository=repository,
+    )
     await store.close()
     return found
 
@@ -72,7 +82,7 @@ async def test_wait_counts_for_an_incident_as_far_as_it_overlaps(code, minutes):
 
 def test_small_repositories_share_a_line_and_pools_keep_their_price():
     rows = [row(NOW, repository=f"acme/{name}") for name in "aaabbc"] + [row(NOW, pool="gpu", repository="acme/d")]
-    period = Period(Period.of_rows(rows).shares, {"linux": [Usage("eu", 2 * HOUR, HOUR)]})
+    period = Period(Period.of_rows(rows).pools, {"linux": [Usage("eu", 2 * HOUR, HOUR)]})
     lines = job_usage(period, None, {"linux": 6.0}, most_lines=2).repositories
     assert [(line.title, line.figures.jobs, line.figures.cost) for line in lines] == [
         ("acme/a", 3, 3),
@@ -87,3 +97,35 @@ def test_figures_from_a_sample_say_so(completed, failed, note):
     rows = [row(NOW)] * completed + [row(NOW, queued_at=None, conclusion="")] * (4 - completed)
     usage = job_usage(Period.of_rows(rows), None, {})
     assert (usage.total.jobs, usage.total.failed, note in usage.notes[0]) == (4, failed, True)
+
+
+async def test_repository_has_queue_time_and_duration_by_workflow():
+    slow = row(NOW - DAY, workflow="release.yml", queued_at=NOW - DAY - 700, job_pod_wait=20)
+    rows = [row(NOW - 2 * DAY), slow, row(NOW - HOUR, repository="acme/api")]
+    usage = (await reviewed(rows, 7, repository="ACME/web")).job_usage
+    means = [
+        (line.workflow, line.figures.mean_queue_seconds, line.figures.mean_run_seconds) for line in usage.workflows
+    ]
+    assert means == [("ci.yml", 20, 600), ("release.yml", 120, 600)]
+    assert (usage.total.jobs, usage.total.mean_queue_seconds, usage.total.queue_estimated) == (2, 70, False)
+
+
+def test_without_a_token_queue_time_is_a_marked_estimate():
+    usage = job_usage(Period.of_rows([row(NOW, queued_at=None, conclusion="")] * 30), None, {})
+    assert (usage.total.mean_queue_seconds, usage.total.queue_estimated) == (18, True)
+    assert "smaller runner image" in usage.advice
+    assert "estimated from the runners' own times" in usage.notes[1]
+
+
+@pytest.mark.parametrize(("jobs", "queued", "advice"), [(2, 0, ""), (30, 0, "Use"), (30, HOUR, "Run")])
+def test_advice_is_about_the_waiting_that_matters(jobs, queued, advice):
+    period = Period(Period.of_rows([row(NOW)] * jobs).pools, still_queued={"linux": queued})
+    assert job_usage(period, None, {}).advice[:3] == advice
+
+
+@pytest.mark.parametrize(
+    ("seconds", "reason", "notes"), [(47, "not-running", 0), (HOUR, "not-running", 1), (47, "dropped", 1)]
+)
+async def test_quick_restart_does_not_qualify_a_week(seconds, reason, notes):
+    gap = LogGap(NOW - DAY, NOW - DAY + seconds, GapReason(reason))
+    assert len((await reviewed([row(NOW - HOUR)], 7, since=NOW - 8 * DAY, gaps=[gap])).notes) == notes
