@@ -162,12 +162,12 @@ def _notes(period: Period, total: Sum) -> list[str]:
     notes = []
     known, unreported = min(total.concluded, total.timed), "Failures" if total.estimated else "Queue times and failures"
     if total.jobs and not total.timed:
-        notes.append(f"{unreported} are unknown, because GitHub hasn't reported on these jobs. That needs a token.")
+        notes.append(f"{unreported} are unknown, because GitHub hasn't reported on these jobs.")
     elif known < _REPORTED * total.jobs:
         share = int(100 * known / total.jobs)
         notes.append(f"{unreported} only cover the {share}% of the jobs that GitHub has reported on.")
     if notes and total.estimated:
-        notes.append("Queue times marked ~ are estimated from the runners' own times, and miss waits at maxRunners.")
+        notes.append("Unreported queue times are estimated from the runners' own times, without waits at maxRunners.")
     if period.prorated:
         notes.append("The first day is estimated from its daily total.")
     return notes
