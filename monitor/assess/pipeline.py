@@ -11,7 +11,7 @@ from monitor.assess.blocked_jobs import behind_closed_gate
 from monitor.assess.evidence import queued_count
 from monitor.assess.memory import NO_PIPELINE, PipelineMemory
 from monitor.assess.runner_facts import busy_runners, kept_idle, reached_limit
-from monitor.assess.runner_losses import offline_with_job
+from monitor.assess.runner_losses import offline_with_job, surplus_runners
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import RECENT
@@ -61,8 +61,11 @@ class _Reading:
     @property
     def unserved(self) -> int:
         """The number of jobs for which the listener has requested a runner, and which have none."""
-        in_use = max(self.census.busy + len(self.census.unready_nodes), self.counts.busy or 0)
-        return max(0, self.member.wanted - kept_idle(self.member) - in_use)
+        jobs = self.member.wanted - kept_idle(self.member) - max(self.census.busy, self.counts.busy or 0)
+        if jobs <= 0:
+            return 0
+        # The listener also counts a job that has lost its runner, until GitHub gives it up.
+        return max(0, jobs - max(len(self.census.unready_nodes), surplus_runners(self.view, self.member)))
 
     @property
     def late_since(self) -> float | None:

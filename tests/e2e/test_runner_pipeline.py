@@ -140,6 +140,16 @@ async def test_very_short_jobs_are_no_gap(tmp_path):
     assert gaps == {None}
 
 
+async def test_replacement_that_idles_until_github_ends_a_lost_job_is_no_gap(tmp_path):
+    rig, gaps = await one_cluster(tmp_path, sentinels=()), set()
+    queue(rig, 1, 3000.0)
+    await rig.run(60.0)
+    (runner,) = rig.world.arcs[HOME].scale_set("linux").runners.values()
+    runner.exceed_memory()
+    await rig.run(420.0, watch=lambda status: gaps.add(status.assessment.pipelines[MEMBER].gap))
+    assert (pipeline(rig).requested, pipeline(rig).online, pipeline(rig).busy, gaps) == (1, 1, 0, {None})
+
+
 async def test_dead_node_is_in_the_headline_as_soon_as_kubernetes_marks_it(tmp_path):
     rig = await one_cluster(tmp_path)
     queue(rig, 2, 600.0)

@@ -10,6 +10,7 @@ from support.assess.values import (
     cluster_obs,
     counts,
     fleet,
+    found,
     github_obs,
     group_name,
     runner_set,
@@ -19,6 +20,7 @@ from support.assess.values import (
     waiting,
 )
 
+from monitor.model.kubernetes import CREATING, RunnerTrouble
 from monitor.model.pipeline import RunnerCensus, Step, VanishedRunner, WaitingRunner
 
 EAST = scale_set("east")
@@ -78,6 +80,15 @@ def test_one_reading_shows_the_gap_and_asks_for_no_switch(reading, step):
     assert step_of(assessment) is step
     findings = assessment.member("linux@east").findings
     assert [finding.reaction for finding in findings] == ["alert"] * (step is not None)
+
+
+@pytest.mark.parametrize(("age", "blamed"), [(5.0, False), (100.0, True)])
+def test_only_old_pods_are_called_stuck_in_creation(age, blamed):
+    daemon, own = Daemon(fleet(), states("east")), replace(runner_set(EAST), desired=3, current=3, pending=3, running=0)
+    for at in (START + poll * POLL for poll in range(12)):
+        trouble = RunnerTrouble(EAST.namespace, EAST.name, "Pending", CREATING, "", 3, (), at - age)
+        seen = daemon.walk(snapshot(at, cluster_obs("east", at, runner_sets=(own,), runner_troubles=(trouble,))))
+    assert (CREATING in found(seen, "RunnersPending").sentence) is blamed
 
 
 def test_step_that_was_not_read_is_unknown_and_not_zero():
