@@ -99,7 +99,7 @@ pools:
     # Repositories that keep access to a closed member, so that a standby can be tested.
     canary_repositories: [runner-canary]
     # Workflow in a canary repository, as REPOSITORY/FILE@REF. It is dispatched during drills, and
-    # when no job starts within 30s of a switch opening a member. It must accept the inputs
+    # when a switch needs proof that an open member starts jobs. It must accept the inputs
     # 'runner_group' and 'runs_on'. Requires the 'Actions: write' permission.
     #canary_workflow: runner-canary/try-runner.yaml@main
     # Like canary_repositories, but for enterprise runner groups, which grant access to
