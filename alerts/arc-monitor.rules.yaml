@@ -12,8 +12,8 @@
 # Names and labels match the alerts that arc-monitor pushes directly, so Alertmanager deduplicates them.
 #
 # Every rule keeps the optional label `installation`, which separates several installations in one Prometheus.
-# Two Prometheus jobs may be two installations, or replicas of one. ArcMonitorDown and ArcMonitorNoLeader tell them
-# apart by the store that they use.
+# Two Prometheus jobs may be two installations, or replicas of one. ArcMonitorDown and ArcMonitorNoLeader compare
+# the stores that they use.
 groups:
   # Series shared by several alerts and panels. They use the leader's values. Without a leader they use all replicas
   # that have reliable data, or all replicas if none has.

@@ -1,4 +1,4 @@
-"""The random id of a store, by which Prometheus tells replicas of one installation from separate installations."""
+"""The random id of a store, by which Prometheus distinguishes replicas from separate installations."""
 
 import uuid
 from typing import Final

@@ -30,7 +30,7 @@ REMEDIES = {
     LossCause.EVICTED: "Nodes ran short of memory or disk, or other pods preempted the runners. Raise the runners' "
     "resource requests or their priority.",
     LossCause.OUT_OF_MEMORY: "A container of the runner pods, such as runner or dind, ran out of memory. Raise its "
-    "limit in the Helm values, or make the jobs use less memory.",
+    "memory limit in the Helm values, or make the jobs use less memory.",
     LossCause.OUT_OF_DISK: "Jobs exceeded the runner pod's ephemeral storage limit. Raise it in the Helm values.",
 }
 

@@ -165,7 +165,7 @@ def _weekly(week: Week) -> Iterator[str]:
 
 def _figures(review: ReviewDoc) -> dict[str, str]:
     """Return the known figures of all pools together, by their titles."""
-    figures = {}
+    figures: dict[str, str] = {}
     goals = [pool.objective for pool in review.pools if pool.objective.jobs]
     if jobs := sum(goal.jobs for goal in goals):
         about = "about " if any(goal.estimated for goal in goals) else ""
