@@ -64,7 +64,7 @@ _SECRETS: tuple[tuple[re.Pattern[str], str | Callable[[re.Match[str]], str]], ..
     # A whole token is recognized anywhere, also after %3D. A truncated one must begin a word, unlike "highs_solver".
     # The token of an installation may contain a JSON web token: ghs_APPID_JWT.
     (re.compile(r"(?:(?:gh[pousr]|npm)_[A-Za-z0-9]{30}|ghs_\d+_eyJ|github_pat_\d\w)(?:[\w.-]*\w)?", re.ASCII), _HIDDEN),
-    (re.compile(r"(?<![A-Za-z0-9])gh[pousr]_(?=[a-z]*[A-Z0-9])[A-Za-z0-9]{12}\w*", re.ASCII), _HIDDEN),
+    (re.compile(r"(?<![A-Za-z0-9])gh[pousr]_(?=[a-z]*[A-Z0-9]|[a-z]{16})[A-Za-z0-9]{6}\w*", re.ASCII), _HIDDEN),
     # Any JSON web token, complete or truncated: the base64 of '{"' is eyJ. It is also in "surveyJobs".
     (re.compile(r"(?:(?<![a-z])eyJ[\w-]{12,}|eyJ(?:hbGci|0eXAi|raWQi)[\w-]*)(?:\.[\w-]*)*", re.ASCII), _HIDDEN),
     (re.compile(r"k8s-aws-v1\.[\w-]+", re.ASCII), _HIDDEN),
