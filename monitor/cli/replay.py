@@ -17,7 +17,6 @@ from monitor.cli.options import (
     print_data,
     print_table,
 )
-from monitor.cli.status_source import monitored_settings
 from monitor.model.errors import Permanent, Refused
 from monitor.model.text import duration
 
@@ -132,6 +131,7 @@ def replay(
 
     Compares the resulting decisions with the recorded ones. Nothing is changed.
     """
+    from monitor.cli.status_source import monitored_settings
     from monitor.replay import changes, replay_changing_frames
     from monitor.terminal.replay import replay_data, replay_table
 

@@ -35,7 +35,6 @@ from monitor.cli.options import (
     warn_ignored,
     warn_with_config,
 )
-from monitor.cli.status_source import monitored_settings
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.text import duration
 
@@ -162,6 +161,7 @@ def explain(
         raise UsageError("--if uses the local recording, so it can't be combined with --url")
     if imagined:
         from monitor.cli.replay import what_if
+        from monitor.cli.status_source import monitored_settings
 
         warn_ignored("--if only reads the recording", **for_job)
         what_if(monitored_settings(config), imagined, subject, output)
@@ -386,6 +386,8 @@ def report(
         _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity, price=hourly), file)
         return
     refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, token_file=token_file)
+    from monitor.cli.status_source import monitored_settings
+
     settings = monitored_settings(config)
     if since or capacity or not switch or switch in settings.fleet.pools:
         from monitor.cli.review import period_report
@@ -493,6 +495,8 @@ def _staleness(document: "StatusDocument") -> str:
 
 
 async def _history(config: Path | None, pool: str, limit: int) -> "tuple[HistoryEntry, ...]":
+    from monitor.cli.status_source import monitored_settings
+
     settings = monitored_settings(config)
     if pool and pool not in settings.fleet.pools:
         raise Permanent(f"unknown pool {pool!r}. Configured pools: {', '.join(settings.fleet.pools)}")
