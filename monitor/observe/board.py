@@ -29,6 +29,8 @@ def unchanged(before: ClusterObservation | None, seen: ClusterObservation) -> Cl
         runner_jobs=kept(before.runner_jobs, seen.runner_jobs),
         listener_gauges=kept(before.listener_gauges, seen.listener_gauges),
         runner_ends=kept(before.runner_ends, seen.runner_ends) or (),
+        runner_census=kept(before.runner_census, seen.runner_census),
+        quotes=kept(before.quotes, seen.quotes) or (),
     )
 
 

@@ -12,6 +12,7 @@ from monitor.model.board import ObserverObservation
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerJobs, RunnerTrouble
 from monitor.model.losses import RunnerEnds
+from monitor.model.pipeline import GapQuotes, Quote, RunnerCensus, Step
 from monitor.model.settings import ClusterAccess
 from monitor.observe.board import Board, unchanged
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -35,6 +36,8 @@ async def look() -> ClusterObservation:
         runner_jobs=(RunnerJobs("arc", "dev", 1, 7.0, "dev-2"),),
         listener_gauges=(ListenerGauges("dev-listener", 3, 2),),
         runner_ends=(RunnerEnds("arc", "dev", 3),),
+        runner_census=(RunnerCensus("arc", "dev", created=2),),
+        quotes=(GapQuotes("arc", "dev", Step.ONLINE, (Quote("runner log", "refused"),)),),
     )
 
 
