@@ -305,7 +305,7 @@ notify:
   # severity.
   #webhook: {url: https://hooks.example/arc-monitor, severity: info}
   # Accepted tickets. Keys: code, pool, reason and until (a date). Pages are never muted.
-  #mute: [{code: RunnersLost, pool: linux, reason: We use spot nodes on purpose.}]
+  #mute: [{code: RunnersLost, pool: linux, reason: Spot nodes., until: '2027-06-30'}]
 
 # Metrics, API and status page. See docs/operations.md.
 web:

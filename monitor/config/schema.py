@@ -767,7 +767,7 @@ class NotifySection(Section):
     mute: tuple[MuteSection, ...] = Field(
         default=(),
         description="Accepted tickets. Keys: code, pool, reason and until (a date). Pages are never muted.",
-        examples=[[{"code": "RunnersLost", "pool": "linux", "reason": "We use spot nodes on purpose."}]],
+        examples=[[{"code": "RunnersLost", "pool": "linux", "reason": "Spot nodes.", "until": "2027-06-30"}]],
     )
 
 

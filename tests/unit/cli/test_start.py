@@ -64,6 +64,6 @@ async def test_status_loads_no_rules_or_schema(tmp_path: Path) -> None:
     assert found & (SERVERS | {"monitor.assess", "monitor.config", "monitor.decide", "pydantic"}) == set()
 
 
-def test_help_starts_with_the_commands_for_a_first_visit() -> None:
+def test_help_starts_with_the_everyday_commands() -> None:
     done = subprocess.run([sys.executable, "-m", "monitor", "--help"], capture_output=True, text=True, check=True)
-    assert re.findall(r"^  ([a-z]+)  ", done.stdout, re.MULTILINE)[:4] == ["demo", "check", "explain", "setup"]
+    assert re.findall(r"^  ([a-z]+)  ", done.stdout, re.MULTILINE)[:4] == ["run", "status", "check", "explain"]

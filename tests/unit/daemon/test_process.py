@@ -20,6 +20,7 @@ def test_command_executes_itself_to_restart(monkeypatch: pytest.MonkeyPatch, *, 
         return anew
 
     monkeypatch.setattr(process, "serve", serve)
+    monkeypatch.setattr(run, "find_config", lambda _: None)
     monkeypatch.setattr(run, "load_settings", lambda _: None)
     monkeypatch.setattr(sys, "orig_argv", ["python3", "-m", "monitor", "run"])
     monkeypatch.setattr(os, "execv", lambda program, words: runs.append((program, words)))

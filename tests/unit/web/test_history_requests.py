@@ -34,10 +34,10 @@ class Site:
         self.http = httpx.AsyncClient(transport=transport, base_url="http://localhost/api/v1")
         review = records.review
 
-        async def slow_review(*arguments):
+        async def slow_review(*arguments, **options):
             self.made += 1
             await self.finish.wait()
-            return await review(*arguments)
+            return await review(*arguments, **options)
 
         monkeypatch.setattr(records, "review", slow_review)
 

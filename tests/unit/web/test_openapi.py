@@ -34,7 +34,15 @@ SCENES = {
     "drained": samples.drained(),
     "hostile": samples.hostile('"><script>\u202e'),
 }
-OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPORT, records.JOBS, records.CAPACITY)
+OF_RECORDS = (
+    records.INCIDENTS,
+    records.INCIDENT,
+    records.SERIES,
+    records.REPORT,
+    records.JOBS,
+    records.CAPACITY,
+    records.FLEET_CAPACITY,
+)
 
 
 @pytest.mark.anyio
