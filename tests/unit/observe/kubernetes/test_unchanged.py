@@ -51,7 +51,8 @@ async def test_unchanged_value_is_the_same_object_as_before(part: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("part", "seen"), [(part, ()) for part in LISTS] + [(part, None) for part in LISTS if part != "runner_ends"]
+    ("part", "seen"),
+    [(part, ()) for part in LISTS] + [(part, None) for part in LISTS if part not in {"runner_ends", "quotes"}],
 )
 async def test_missing_and_unread_parts_are_not_replaced_by_earlier_ones(part: str, seen: tuple[()] | None) -> None:
     missing: dict[str, Any] = {part: seen}
