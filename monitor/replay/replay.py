@@ -306,7 +306,9 @@ def _cluster_at(seen: ClusterObservation, at: float, stuck: _Stuck) -> ClusterOb
     sets = seen.runner_sets and tuple(
         each if (seen.cluster, named.get(each.scale_set)) in stuck else _started(each) for each in seen.runner_sets
     )
-    return replace(seen, at=at, signal=replace(seen.signal, at=at), listener_pods=pods, runner_sets=sets)
+    # Single runners are not simulated. One that was just starting in the last frame would soon look stuck.
+    signal = replace(seen.signal, at=at)
+    return replace(seen, at=at, signal=signal, listener_pods=pods, runner_sets=sets, runner_census=None)
 
 
 def _started(one: RunnerSet) -> RunnerSet:
