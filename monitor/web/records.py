@@ -328,7 +328,8 @@ def paths(*schemas: Any) -> dict[str, Any]:
             [
                 _since("7d"),
                 _count("top", "repositories and workflows to name in each list", _LINES_IN_A_REPORT, 0),
-                _parameter("repository", "limit job_usage to this OWNER/REPOSITORY"),
+                _parameter("repository", "limit job_usage to this OWNER/REPOSITORY")
+                | {"schema": {"type": "string", "pattern": "^$|/"}},
             ],
             invalid | {"404": "history is not available on this server"} | busy,
         ),
