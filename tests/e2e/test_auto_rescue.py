@@ -205,7 +205,8 @@ async def test_missing_permission_hands_the_jobs_to_the_operator(tmp_path: Path,
     outage.strand()
     await outage.fail_over()
     await outage.rig.run(900)
-    assert (len(refused), outage.headline.attention) == (MOST_TRIES, "working hours")
+    # The failover has now ended as incomplete, which pages.
+    assert (len(refused), outage.headline.attention) == (MOST_TRIES, "now")
     (job,) = outage.rig.switches()[-1].stranded.standing
     assert job.why.endswith("The automatic re-run failed. 403 Resource not accessible by integration.")
 

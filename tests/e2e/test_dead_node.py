@@ -81,7 +81,7 @@ async def test_job_that_outlives_its_kubelet_is_neither_queued_nor_called_lost(t
     assert "may have lost its runner" in finding(status, "RunnersLost").sentence
     status = await rig.run(420, watch=lambda status: shown.add(queued(status)))
     assert (job.conclusion, shown, status.records.incidents) == ("success", {0}, ())
-    assert document(status).headline.title == "All healthy"
+    assert document(status).headline.title == "Node not ready: linux in eu"
 
 
 async def test_check_and_explain_name_a_container_that_died_in_a_running_pod(tmp_path, monkeypatch):

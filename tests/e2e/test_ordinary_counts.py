@@ -318,7 +318,7 @@ async def test_slack_ticket_counts_the_lost_jobs_of_each_cluster(tmp_path):
         await rig.begin(fault("runner_pods_deleted", cluster=cluster, runners=runners))
     await rig.run(7 * MINUTE)
     [ticket] = (message.text for message in (await rig.reported()).messages if message.channel == "slack")
-    assert f"*Jobs lost their runners: linux in {HOME} and linux in {AWAY}*" in ticket
+    assert f"*Jobs lost their runners: linux in {HOME} and linux in {AWAY} (drained)*" in ticket
     assert f"1 linux job lost its runner in {HOME}" in ticket
     assert f"2 linux jobs lost their runners in {AWAY}" in ticket
 

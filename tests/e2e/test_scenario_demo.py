@@ -108,7 +108,8 @@ async def test_a_scenario_without_enough_time_is_reported_as_such(
 
     @asynccontextmanager
     async def busy(*_: object) -> AsyncIterator[Any]:
-        yield SimpleNamespace(url="", busy=late, status=silent)
+        world = SimpleNamespace(timeline=SimpleNamespace(pace=30))
+        yield SimpleNamespace(url="", busy=late, status=silent, world=world)
 
     monkeypatch.setattr(scenario_player, "set_stage", busy)
     monkeypatch.setattr(scenario_player, "TIMEOUT", 0.0)

@@ -63,7 +63,7 @@ def test_api_server_reports_its_version(plane: ControlPlane) -> None:
 def test_an_installed_scale_set_shows_as_arc_writes_it(plane: ControlPlane, arc: Arc) -> None:
     name = arc.install(scale_set="quiet", scale_set_id=7, group="blue", url=URL, max_runners=5)
     arc.listener_running(name)
-    arc.set_runners("quiet", pending=1, running=3, failed=1, idle=2)
+    arc.set_runners("quiet", pending=1, running=3, failed=1, idle=(11, 12))
 
     runner_set = one(plane, f"{CUSTOM}/namespaces/arc-runners/autoscalingrunnersets", "quiet")
     assert runner_set["metadata"]["annotations"]["runner-scale-set-id"] == "7"

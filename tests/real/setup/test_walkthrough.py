@@ -71,7 +71,8 @@ async def assert_config_init_agrees(site):
         for entry in (entry for section in ("github", "clusters", "pools") for entry in config[section].values()):
             for key in ("app", "token_file", "kubeconfig", "context", "canary_workflow"):
                 entry.pop(key, None)
-    assert found.pop("notify") == {"slack": {"url_file": "slack-url"}}  # an example, and no recommendation
+    # An example, and no recommendation.
+    assert found.pop("notify") == {"slack": {"url_file": "slack-url", "digest": "09:00 UTC"}}
     assert found == planned
 
 

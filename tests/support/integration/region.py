@@ -36,12 +36,12 @@ MOMENT: Final = 0.4
 
 @dataclass(frozen=True)
 class Runners:
-    """How many runners a scale set has; ``idle`` are those of the running ones that have no job."""
+    """How many runners a scale set has; ``idle`` has the ids of the running ones that have no job."""
 
     pending: int = 0
     running: int = 0
     failed: int = 0
-    idle: int = 0
+    idle: tuple[int, ...] = ()
 
 
 class Region:

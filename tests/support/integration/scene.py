@@ -163,7 +163,7 @@ def runners(world: World, cluster: str) -> Runners:
         pending=phases.count("Pending"),
         running=phases.count("Running"),
         failed=phases.count("Failed"),
-        idle=sum(one.phase == "Running" and not one.busy for one in found),
+        idle=tuple(one.registered.id for one in found if one.phase == "Running" and not one.busy),
     )
 
 

@@ -7,6 +7,7 @@ it through `asyncio.to_thread`.
 import datetime as dt
 import itertools
 import uuid
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
@@ -135,7 +136,7 @@ class Arc:
         self._patch_status(path, self.objects.runner_set_status(phase))
 
     def set_runners(
-        self, scale_set: str, *, pending: int = 0, running: int = 0, failed: int = 0, idle: int = 0
+        self, scale_set: str, *, pending: int = 0, running: int = 0, failed: int = 0, idle: Sequence[int] = ()
     ) -> None:
         """Let a scale set have so many EphemeralRunners, and count them in the statuses above them.
 
@@ -144,22 +145,25 @@ class Arc:
             pending: runners whose pod does not run yet.
             running: runners whose pod runs.
             failed: runners that ARC has given up.
-            idle: how many of the running ones have no job; the others have one.
+            idle: GitHub's ids of the running ones that have no job. Only they live long enough to need a pod.
         """
         runner_set = self._runner_set(scale_set)
         selector = f"{GROUP}/scale-set-name={scale_set}"
         plural = self._path("ephemeralrunners", self.runners)
         for each in self.plane.request("GET", f"{plural}?labelSelector={selector}")["items"]:
             self.plane.request("DELETE", f"{plural}/{each['metadata']['name']}")
+        pods = f"/api/v1/namespaces/{self.runners}/pods"
+        self.plane.request("DELETE", f"{pods}?labelSelector={selector},actions-ephemeral-runner&gracePeriodSeconds=0")
         statuses = [
             *itertools.repeat(self._pending_status, pending),
-            *itertools.repeat(self._busy_status, running - idle),
-            *itertools.repeat(self._idle_status, idle),
+            *itertools.repeat(self._busy_status, running - len(idle)),
             *itertools.repeat(self._failed_status, failed),
         ]
-        for number, status in enumerate(statuses, start=1):
+        for number, status in (*enumerate(statuses, start=1), *((number, self._idle_status) for number in idle)):
             name = f"{runner_set['metadata']['name']}-runner-{uuid.uuid4().hex[:5]}"
-            self._post("ephemeralrunners", self.objects.ephemeral_runner(runner_set, name))
+            runner = self._post("ephemeralrunners", self.objects.ephemeral_runner(runner_set, name))
+            if status == self._idle_status:
+                self._start_runner_pod(runner)
             self._patch_status(f"{plural}/{name}", status(name, number))
         path = self._path("ephemeralrunnersets", self.runners, runner_set["metadata"]["name"])
         self.plane.request("PATCH", path, {"spec": {"replicas": pending + running + failed or None}}, media=MERGE)
@@ -328,6 +332,16 @@ class Arc:
                 "reportingInstance": NODE,
             }
         self.plane.request("POST", f"/api/v1/namespaces/{self.controllers}/events", event)
+
+    def _start_runner_pod(self, runner: Any) -> None:
+        pod, path = self.objects.runner_pod(runner), f"/api/v1/namespaces/{self.runners}/pods"
+        self.plane.request("POST", path, pod | {"spec": pod["spec"] | {"nodeName": NODE}})
+        status = {
+            "phase": "Running",
+            "conditions": [one | {"lastTransitionTime": now()} for one in kube_objects.pod_conditions(ready=True)],
+            "containerStatuses": [kube_objects.container_status("runner", "runner", {"running": {"startedAt": now()}})],
+        }
+        self._patch_status(f"{path}/{pod['metadata']['name']}", status)
 
     # Statuses of runners.
 

@@ -64,8 +64,10 @@ class DayRig(RigWithoutForecasts):
     The clock never jumps within the day. To skip a pause, the remaining events are moved forward.
     """
 
-    def __init__(self, folder: Path, day: Day, look: Callable[["DayRig"], None] | None = None) -> None:
-        self.day, self._look = day, look
+    def __init__(
+        self, folder: Path, day: Day, look: Callable[["DayRig"], None] | None = None, *, digest: bool = True
+    ) -> None:
+        self.day, self._look, self._digest = day, look, digest
         self.failovers: dict[str, str] = {}
         self.false_gaps: dict[str, str] = {}
         self.began: list[Event] = []
@@ -79,7 +81,8 @@ class DayRig(RigWithoutForecasts):
         document = dict(super().document())
         layout = _AUTOMATIC.get(self.day.setup)
         document["defaults"] = written_policy(layout) | {"mode": "auto"} if layout else {}
-        document["notify"]["slack"]["digest"] = time.strftime("%H:%M UTC", time.gmtime(START))
+        if self._digest:
+            document["notify"]["slack"]["digest"] = time.strftime("%H:%M UTC", time.gmtime(START))
         # One cycle for each poll. By default there are three, which see the same readings.
         document["timing"] = {"cycle": "15s"}
         if self.day.setup is Setup.ONE_CLUSTER:

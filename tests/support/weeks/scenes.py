@@ -19,7 +19,8 @@ UNLISTED = REPOSITORIES[1]
 
 
 async def settled(folder, setup, nodes=WARM):
-    rig = DayRig(folder, Day("", setup, nodes, ()))
+    """Return an installation without a digest, so that its tickets arrive within the scene."""
+    rig = DayRig(folder, Day("", setup, nodes, ()), digest=False)
     await rig.run(SETTLED)
     return rig
 
