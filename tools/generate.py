@@ -22,8 +22,8 @@ from monitor.demo.scenario import Scenario, library, named
 from monitor.metrics import FAMILIES, metrics_of
 from monitor.model.text import is_command
 from monitor.model.verdict import Reaction, SubjectKind
-from monitor.records import paging
 from monitor.records.alert_names import alert_of_finding
+from monitor.records.incidents import paging
 from monitor.web.app import openapi
 from tools.alerting import ELSEWHERE, IN_SCENARIOS, IN_SCENES
 from tools.chart import chart_files

@@ -22,8 +22,8 @@ from monitor.model.errors import Permanent
 from monitor.model.job_log import JobFilter, JobRow, Outcome
 from monitor.model.settings import Settings
 from monitor.model.text import plain, quoted
-from monitor.records.job_list import JobDoc, JobsDoc, job_doc, jobs_doc
-from monitor.records.job_log import JobLog, cursor_after, position
+from monitor.records.job_log.reader import JobLog, cursor_after, position
+from monitor.records.views.job_list import JobDoc, JobsDoc, job_doc, jobs_doc
 from monitor.system.terminal import Line
 from monitor.terminal.jobs import JobTable, jobs_csv
 

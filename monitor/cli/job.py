@@ -58,7 +58,7 @@ from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of
 from monitor.onboard.draft import FoundCluster, draft
 from monitor.onboard.names import short_names
 from monitor.onboard.one_reading import diagnose
-from monitor.records.logged_job import logged_job
+from monitor.records.job_log.lookup import logged_job
 from monitor.status.job_evidence import published_records
 from monitor.system.paths import find_config
 from monitor.terminal.explain.job_answer import answer_text

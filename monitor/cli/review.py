@@ -14,10 +14,10 @@ from monitor.model.capacity import CapacityDoc
 from monitor.model.fleet import Fleet, Pool
 from monitor.model.settings import Settings
 from monitor.records.archive import Archive
-from monitor.records.capacity import Limits, ScaleSetSize, question_for, rows_by_pool
-from monitor.records.job_log import JobLog
-from monitor.records.review import review
+from monitor.records.job_log.reader import JobLog
 from monitor.records.schema import ReviewDoc
+from monitor.records.views.capacity import Limits, ScaleSetSize, question_for, rows_by_pool
+from monitor.records.views.review import review
 from monitor.replay.capacity import capacity
 from monitor.reports import alone, rendered
 from monitor.reports.capacity import capacity_text

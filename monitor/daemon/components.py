@@ -38,7 +38,7 @@ from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.status_page import StatusPageProbe
-from monitor.records.job_keeper import JobSources
+from monitor.records.job_log.keeper import JobSources
 from monitor.status.actions import Links
 from monitor.system.clock import clock_error
 from monitor.system.files import KillSwitch

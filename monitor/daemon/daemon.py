@@ -27,7 +27,7 @@ from monitor.model.status import Status
 from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.records.history import config_parts
-from monitor.records.job_keeper import JobKeeper
+from monitor.records.job_log.keeper import JobKeeper
 from monitor.status.build import packed
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time

@@ -26,7 +26,7 @@ from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.model.verdict import Assessment
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
-from monitor.records.logged_job import logged_job
+from monitor.records.job_log.lookup import logged_job
 from monitor.terminal.explain.job_answer import PATH, JobAnswer, job_answer
 
 log = structlog.get_logger(__name__)

@@ -16,9 +16,9 @@ from monitor.model.ports import Store
 from monitor.model.shortfall import Shortfall
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import Archive
-from monitor.records.capacity import ScaleSetSize, limits_in, question_for, rows_to_replay
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.records.standby_size import limited_standbys, peak_of, shortfall
+from monitor.records.views.capacity import ScaleSetSize, limits_in, question_for, rows_to_replay
 from monitor.replay.capacity import Question, capacity
 from monitor.replay.takeover import Present
 from monitor.web.background import in_background

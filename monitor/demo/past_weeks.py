@@ -20,8 +20,8 @@ from monitor.model.ports import Archived
 from monitor.model.records import SLOT, Sample, Usage, add_waits
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import Archive
-from monitor.records.job_parts import OpenPart
-from monitor.records.job_writer import JobWriter
+from monitor.records.job_log.parts import OpenPart
+from monitor.records.job_log.writer import JobWriter
 from monitor.sim.traffic import draw_duration
 
 PERIOD: Final = 14 * DAY

@@ -5,8 +5,8 @@ from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.records.alert_names import headline, slug_of, title_of
+from monitor.records.incidents.paging import severity_of
 from monitor.records.muting import is_muted
-from monitor.records.paging import severity_of
 
 VALUES = ", ".join(f"{health.value} {'no data' if health is Health.BLIND else health.word}" for health in Health)
 OBSERVER = gauge("observer_health", f"Health of the daemon itself: {VALUES}.")

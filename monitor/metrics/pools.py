@@ -6,7 +6,7 @@ from monitor.metrics.exposition import Samples, gauge
 from monitor.model.fleet import HOSTED, Pool
 from monitor.model.status import Status
 from monitor.model.verdict import Decision, DecisionKind
-from monitor.records.unaffected import is_unaffected, only_lacked_jobs
+from monitor.records.incidents.unaffected import is_unaffected, only_lacked_jobs
 from monitor.status.pools import cooldown_until, start_times
 
 VALUES = ", ".join(f"{kind.value} {kind.word}" for kind in DecisionKind)

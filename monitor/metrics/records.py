@@ -10,9 +10,9 @@ from monitor.model.records import NO_SAMPLE, PoolJobs
 from monitor.model.status import Status
 from monitor.model.text import HOUR
 from monitor.model.verdict import Severity
-from monitor.records.approvals import approvals
-from monitor.records.overview import current_trend, open_incidents, pool_objective
-from monitor.records.trends import recent_queue_time
+from monitor.records.samples.trends import recent_queue_time
+from monitor.records.views.approvals import approvals
+from monitor.records.views.overview import current_trend, open_incidents, pool_objective
 
 STATE = gauge(
     "pool_state", "1 for the pool's current state (down, stalled, slow, full, serving, idle, unknown).", "pool", "state"

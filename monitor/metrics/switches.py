@@ -5,7 +5,7 @@ from collections import Counter
 from monitor.metrics.exposition import Samples, counter, gauge, histogram
 from monitor.model.status import Status
 from monitor.model.switch import Outcome, SwitchKind
-from monitor.records import owed_runs
+from monitor.records.queue import owed_runs
 
 TOTAL = counter(
     "switches_total",

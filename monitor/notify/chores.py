@@ -11,7 +11,7 @@ from monitor.model.text import DAY, inline
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert
 from monitor.records.alert_names import OTHER, is_chore
-from monitor.records.overview import chore_doc
+from monitor.records.views.overview import chore_doc
 
 CHECKLIST = "checklist"
 """Label of such a ticket, with the code of its findings."""

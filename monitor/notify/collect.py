@@ -15,7 +15,6 @@ from monitor.model.text import count, date, duration, full_stop, inline, is_comm
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.notify.alert import Alert, Key, rfc3339
 from monitor.notify.wording import lead
-from monitor.records import owed_runs
 from monitor.records.alert_names import (
     EXPLAINS_OTHERS,
     INCIDENT,
@@ -39,8 +38,9 @@ from monitor.records.alert_names import (
     runbook_url,
     slug_of,
 )
-from monitor.records.paging import IF_IT_LASTS, LATE, UNSEEN, severity_of, severity_of_end, severity_of_pool
-from monitor.records.urgency import rerun_step
+from monitor.records.incidents.next_step import rerun_step
+from monitor.records.incidents.paging import IF_IT_LASTS, LATE, UNSEEN, severity_of, severity_of_end, severity_of_pool
+from monitor.records.queue import owed_runs
 from monitor.records.wording import hidden_repositories, kind_name
 from monitor.status.actions import confirmable, offered
 

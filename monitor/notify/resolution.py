@@ -14,7 +14,7 @@ from monitor.model.verdict import Health, Severity, Subject, SubjectKind
 from monitor.notify.alert import Alert, Key, as_ticket, identity_of, lasts, thread_of, urgency
 from monitor.notify.chores import CHECKLIST
 from monitor.records.alert_names import EXPLAINS_OTHERS
-from monitor.records.mitigation import awaits_first_job
+from monitor.records.incidents.mitigation import awaits_first_job
 
 QUIET_PERIODS = 2
 """For how many times ``clear_after`` a ticket's problem must be gone. If it returns before that, the ticket goes on."""

@@ -2,7 +2,7 @@
 
 All alerts of an incident share a thread, regardless of their names. A problem that affects no job has a thread of
 its own, which its incident takes over if one opens. When and why an incident begins and ends is decided in
-``records.incidents``.
+``records.incidents.tracker``.
 """
 
 import hashlib
@@ -18,8 +18,8 @@ from monitor.notify.alert import Alert, Thread, as_ticket, fault_of, lasts, prob
 from monitor.notify.chores import of_chore
 from monitor.notify.resolution import Resolutions
 from monitor.records.alert_names import INCIDENT, OBSERVER_BLIND
-from monitor.records.overview import open_incidents
-from monitor.records.paging import SOON
+from monitor.records.incidents.paging import SOON
+from monitor.records.views.overview import open_incidents
 
 _DELIVERED_WITHIN = 20.0
 """Seconds for which an incident's page stays at least. Receivers wait for related alerts, and drop a shorter one."""

@@ -11,8 +11,8 @@ from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.text import count, inline, one_line
 from monitor.notify.alert import Alert, AlertUpdate, summary_of
-from monitor.records.incident_text import cause_sentence, impact_sentence, incident_title, response_sentence
-from monitor.records.paging import why_paged
+from monitor.records.incidents.paging import why_paged
+from monitor.records.incidents.text import cause_sentence, impact_sentence, incident_title, response_sentence
 
 
 def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:

@@ -26,11 +26,11 @@ from monitor.observe.github.schemas import WorkflowJobShape
 from monitor.observe.github.user_token import user_token
 from monitor.onboard.discovery import OnProgress, Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery
-from monitor.records.capacity import limits_in, question_for
-from monitor.records.job_period import Period
-from monitor.records.objective import objective_doc, objective_seconds
-from monitor.records.review import with_job_usage
+from monitor.records.job_log.period import Period
+from monitor.records.samples.objective import objective_doc, objective_seconds
 from monitor.records.schema import PoolReviewDoc, ReviewDoc
+from monitor.records.views.capacity import limits_in, question_for
+from monitor.records.views.review import with_job_usage
 from monitor.replay.capacity import capacity
 from monitor.replay.starts import quantile
 from monitor.reports.markdown import minute

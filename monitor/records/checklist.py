@@ -15,9 +15,9 @@ from monitor.model.text import inline, one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
 from monitor.records.alert_names import CODES, LOUDNESS, finding_title, is_chore
 from monitor.records.coverage import NOT_MONITORED, NOT_MONITORED_TITLE, REMEDIES, unmonitored_sentence
+from monitor.records.incidents.next_step import first_step
+from monitor.records.incidents.paging import severity_of
 from monitor.records.muting import can_be_muted, mute_of
-from monitor.records.paging import severity_of
-from monitor.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"

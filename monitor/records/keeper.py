@@ -26,12 +26,12 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, Intent
 from monitor.records.archive import DAYS, Archive, Part, Slot
 from monitor.records.checklist import UNTESTED, Checklist
-from monitor.records.incidents import IncidentTracker
-from monitor.records.jobs import record_jobs
-from monitor.records.sampling import CycleSamples, Sampler
+from monitor.records.incidents.tracker import IncidentTracker
+from monitor.records.queue.record import record_jobs
+from monitor.records.queue.runners import runners_of
+from monitor.records.samples.sampling import CycleSamples, Sampler
+from monitor.records.samples.trends import objective_since, with_sample
 from monitor.records.store_id import store_id
-from monitor.records.trends import objective_since, with_sample
-from monitor.records.usage import runners_of
 
 log = structlog.get_logger(__name__)
 

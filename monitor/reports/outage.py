@@ -5,9 +5,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from monitor.model.records import JobIncident
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
 from monitor.model.text import clock, date, day, duration, quoted
-from monitor.records.incident_text import state_name
+from monitor.records.incidents.text import state_name
 from monitor.records.older_entries import cause_and_remedy
-from monitor.records.overview import incident_doc
+from monitor.records.views.overview import incident_doc
 from monitor.reports.report import NOTHING, code, left, names, prose, remarked
 from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals, reruns
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from monitor.model.losses import LossCause
 from monitor.model.text import HOUR, count, name_list, span
-from monitor.records.objective import WHOLE
+from monitor.records.samples.objective import WHOLE
 from monitor.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
 from monitor.records.wording import kind_name
 from monitor.reports.markdown import minute, money, table, wrapped

@@ -11,7 +11,7 @@ from monitor.model.records import PoolJobs
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, StepAction, SwitchKind, onset_of
 from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
-from monitor.records.jobs import record_jobs
+from monitor.records.queue.record import record_jobs
 from monitor.records.wording import outcome_name, verdict_event
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.status.pools import pool_flow_doc

@@ -25,10 +25,10 @@ from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.text import inline, quoted, span
 from monitor.model.verdict import Decision
-from monitor.records.approvals import approvals
-from monitor.records.incident_text import incident_title
-from monitor.records.overview import open_incidents
+from monitor.records.incidents.text import incident_title
 from monitor.records.schema import ApprovalDoc
+from monitor.records.views.approvals import approvals
+from monitor.records.views.overview import open_incidents
 
 PATH = "/act"
 VALID_FOR = 900.0

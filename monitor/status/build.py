@@ -14,7 +14,7 @@ from monitor.model.kubernetes import ClusterObservation
 from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.verdict import GateState
-from monitor.records.overview import overview
+from monitor.records.views.overview import overview
 from monitor.status.headline import headline
 from monitor.status.pools import Capacity, check_docs, pool_doc, runners_doc, up_to_date
 from monitor.status.schema import (

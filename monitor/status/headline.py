@@ -33,10 +33,10 @@ from monitor.model.verdict import (
 )
 from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
-from monitor.records.incident_text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
-from monitor.records.jobs import open_clusters
-from monitor.records.overview import open_incidents
-from monitor.records.paging import needs_operator_now
+from monitor.records.incidents.paging import needs_operator_now
+from monitor.records.incidents.text import CAUSE_UNKNOWN, cause_sentence, incident_title, response_sentence
+from monitor.records.queue.record import open_clusters
+from monitor.records.views.overview import open_incidents
 from monitor.records.wording import hidden_repositories, kind_name, opening_step
 from monitor.status.coverage import with_coverage
 from monitor.status.good_news import github_coverage, late_jobs, unread_sources, unready_nodes

@@ -9,8 +9,8 @@ from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
 from monitor.model.text import count, name_list
-from monitor.records.owed_runs import is_overdue, next_step, progress
-from monitor.records.urgency import rerun_step
+from monitor.records.incidents.next_step import rerun_step
+from monitor.records.queue.owed_runs import is_overdue, next_step, progress
 from monitor.status.schema import HeadlineDoc
 
 

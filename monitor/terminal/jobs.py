@@ -10,7 +10,7 @@ from msgspec import structs
 from monitor.model.job_log import Outcome
 from monitor.model.member_name import member_name
 from monitor.model.text import date, plain, span
-from monitor.records.job_list import JobDoc, WaitPartsDoc
+from monitor.records.views.job_list import JobDoc, WaitPartsDoc
 from monitor.system.terminal import GAP, Line
 
 _COLUMNS = ("Ended (UTC)", "Outcome", "Queued", "Ran", "Pool@cluster")

@@ -15,8 +15,8 @@ from monitor.model.switch import HistoryEntry, PoolState
 from monitor.model.text import date, name_list, span
 from monitor.model.verdict import DecisionKind
 from monitor.notify.alert import TAKE_ACTION
-from monitor.records.approvals import approvals
 from monitor.records.schema import ApprovalDoc
+from monitor.records.views.approvals import approvals
 from monitor.status.actions import PATH as ACT
 from monitor.status.actions import Offer, offers
 from monitor.status.headline import headline, jobs_of

@@ -23,13 +23,13 @@ from monitor.model.ports import Clock, Store
 from monitor.model.records import KEPT_DAYS
 from monitor.model.text import DAY
 from monitor.records.archive import Archive
-from monitor.records.capacity import limits_in, question_for, rows_by_pool, rows_to_replay
-from monitor.records.job_list import JobsDoc, list_jobs
-from monitor.records.job_log import JobLog
-from monitor.records.overview import incident_doc
-from monitor.records.review import review
+from monitor.records.job_log.reader import JobLog
 from monitor.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
-from monitor.records.series import RANGES, incidents_since, series
+from monitor.records.views.capacity import limits_in, question_for, rows_by_pool, rows_to_replay
+from monitor.records.views.job_list import JobsDoc, list_jobs
+from monitor.records.views.overview import incident_doc
+from monitor.records.views.review import review
+from monitor.records.views.series import RANGES, incidents_since, series
 from monitor.replay.capacity import Question, capacity
 from monitor.replay.capacity_fleet import fleet_capacity
 from monitor.web.background import in_background

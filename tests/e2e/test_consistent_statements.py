@@ -15,7 +15,7 @@ from monitor.model.records import NO_SAMPLE, Sample
 from monitor.model.request import Request, Verb
 from monitor.notify.collect import alerts_of
 from monitor.records.alert_names import JOBS_STRANDED
-from monitor.records.overview import overview
+from monitor.records.views.overview import overview
 from monitor.reports.timeline import is_verdict
 from monitor.sim.nodes import NodesPart
 from monitor.status.headline import headline

@@ -19,7 +19,7 @@ from monitor.model.fleet import Mode
 from monitor.model.job_log import JobFilter
 from monitor.model.request import RequestState, Verb
 from monitor.model.verdict import Severity
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.sim.build import group_name
 from monitor.status.build import packed
 from monitor.status.headline import headline

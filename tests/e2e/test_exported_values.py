@@ -9,7 +9,7 @@ from support.e2e.rig import HOME, Rig
 
 from monitor.metrics import render
 from monitor.model.job_log import JobFilter
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.status.build import document
 
 pytestmark = pytest.mark.anyio

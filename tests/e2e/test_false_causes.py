@@ -8,7 +8,7 @@ from support.e2e.rig import SETTLED, Rig
 from monitor.act.stored_losses import read_lost_jobs
 from monitor.model.job_log import JobFilter
 from monitor.model.losses import LossState
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.sim import kube_objects
 from monitor.sim.listener import Listener
 from monitor.sim.timeline import rfc3339

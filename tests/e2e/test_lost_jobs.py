@@ -9,7 +9,7 @@ from support.weeks.scenes import use_custom_command
 from monitor.act.stored_losses import LOST_JOBS
 from monitor.model.losses import by_cause
 from monitor.model.records import NO_SAMPLE
-from monitor.records.incident_text import impact_sentence
+from monitor.records.incidents.text import impact_sentence
 from monitor.sim.runner import FAILS_SILENTLY, LostJobEnd
 from monitor.sim.workflows import Workflow, WorkflowJob
 from monitor.store.codec import FrameReader, FrameWriter

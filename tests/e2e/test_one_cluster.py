@@ -12,7 +12,7 @@ from support.wording.failover import about_failover
 
 from monitor.model.verdict import Severity
 from monitor.notify.collect import alerts_of
-from monitor.records.paging import severity_of
+from monitor.records.incidents.paging import severity_of
 from monitor.sim.build import Layout, group_name
 from monitor.status.build import document
 from monitor.system.terminal import page

@@ -8,7 +8,7 @@ from support.weeks.days import HOUR, MINUTE, Event, Setup
 from support.weeks.scenes import STAGGERED_JOBS, UNLISTED, WINDOWS, fault, pages, run_of, settled, use_custom_command
 
 from monitor.notify.collect import alerts_of
-from monitor.records.incident_text import cause_sentence
+from monitor.records.incidents.text import cause_sentence
 from monitor.sim.build import REPOSITORIES, group_name
 from monitor.sim.nodes import NodesPart
 from monitor.sim.trace import TracedRun

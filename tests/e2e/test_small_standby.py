@@ -9,8 +9,8 @@ from monitor.model.job_log import JobRow
 from monitor.model.shortfall import STANDBY_TOO_SMALL
 from monitor.model.text import DAY, HOUR
 from monitor.onboard.check_facts.environment import _small_standbys
-from monitor.records import job_parts
 from monitor.records.archive import packed
+from monitor.records.job_log import parts as job_parts
 from monitor.status.build import document
 from monitor.store.sqlite import SqliteStore
 

@@ -21,11 +21,11 @@ from monitor.notify.digest.queue import Backlog, TicketQueue
 from monitor.notify.digest.text import Week, digest_text, late_jobs
 from monitor.notify.slack import Slack
 from monitor.records.archive import Archive, packed, unpacked
-from monitor.records.capacity import limits_in, question_for, rows_to_replay
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.records.muting import is_muted
-from monitor.records.review import review
 from monitor.records.schema import ReviewDoc
+from monitor.records.views.capacity import limits_in, question_for, rows_to_replay
+from monitor.records.views.review import review
 from monitor.replay.capacity import capacity
 from monitor.replay.capacity_fleet import best_change
 

@@ -13,7 +13,7 @@ from monitor.model.records import JobIncident
 from monitor.model.text import HOUR, count, inline, name_list, span
 from monitor.notify.digest.queue import Ticket
 from monitor.notify.slack_text import LONGEST, escaped, fitted, size
-from monitor.records.objective import WHOLE
+from monitor.records.samples.objective import WHOLE
 from monitor.records.schema import PoolReviewDoc, ReviewDoc
 
 _MOST_OBJECTIVES = 3

@@ -7,8 +7,8 @@ from monitor.model.shortfall import Shortfall
 from monitor.model.text import quoted
 from monitor.model.verdict import Assessment, GateState
 from monitor.onboard.check.results import Area, Facts, Row
-from monitor.records.capacity import limits_in, question_for
 from monitor.records.standby_size import peak_of, shortfall, smaller_standby
+from monitor.records.views.capacity import limits_in, question_for
 from monitor.replay.capacity import Question
 
 STANDBY_SIZE = "standby size"

@@ -10,7 +10,7 @@ from support.e2e.rig import START, Rig
 from support.job_log.judge import RealJobs, faults, truth_of
 
 from monitor.model.job_log import Coverage, GapReason, JobFilter, LogGap
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 
 
 @pytest.fixture(scope="module")

@@ -17,8 +17,8 @@ from monitor.model.text import DAY, HOUR
 from monitor.records import archive as archive_module
 from monitor.records.archive import DAYS, Archive
 from monitor.records.keeper import Keeper
-from monitor.records.review import review
-from monitor.records.series import series
+from monitor.records.views.review import review
+from monitor.records.views.series import series
 from monitor.reports.review import review_text
 from monitor.sim.management import ManagementApi
 from monitor.store.sqlite import SqliteStore

@@ -11,7 +11,7 @@ from support.records.rigs import MINUTE, RecordingRig
 
 from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
-from monitor.records.incident_text import cause_sentence
+from monitor.records.incidents.text import cause_sentence
 from monitor.reports.outage import outage
 from monitor.sim.build import Layout
 from monitor.sim.traffic import PlannedJob, queue_run

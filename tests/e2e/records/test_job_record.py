@@ -12,8 +12,8 @@ from monitor.model.records import PoolJobs
 from monitor.model.rescue import OwedRun, RescuedRun, RescueStage
 from monitor.model.service import Service
 from monitor.model.switch import Fence, LeftBehind, PoolState, StrandedJob, SwitchKind
-from monitor.records.counted_jobs import MOST_JOBS
-from monitor.records.jobs import record_jobs
+from monitor.records.queue.counted import MOST_JOBS
+from monitor.records.queue.record import record_jobs
 
 NOW, POOL = samples.NOW, "linux-x64"
 EAST, WEST = f"{POOL}@east-1", f"{POOL}@west-1"

@@ -8,8 +8,8 @@ from support.harm.play import RigWithoutForecasts
 
 from monitor.demo.scenario.schema import FleetPart
 from monitor.model.job_log import JobFilter
-from monitor.records.job_log import JobLog
-from monitor.records.overview import overview
+from monitor.records.job_log.reader import JobLog
+from monitor.records.views.overview import overview
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 MINUTE = 60

@@ -10,7 +10,7 @@ from support.e2e.rig import HOME, START, Rig
 from support.job_log.judge import RealJobs, judge_log
 
 from monitor.model.text import DAY
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import TrafficPart
 

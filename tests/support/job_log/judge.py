@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from support.e2e.rig import Rig
 
 from monitor.model.job_log import Coverage, JobFilter, JobRow
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.sim.jobs import Job
 from monitor.sim.world import World
 

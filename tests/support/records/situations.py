@@ -9,8 +9,8 @@ from monitor.model.job_place import JobState
 from monitor.model.records import JobIncident, PoolJobs, UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.verdict import Block, BlockCode, Decision, DecisionKind
-from monitor.records.incidents import IncidentTracker
-from monitor.records.sampling import CycleSamples
+from monitor.records.incidents.tracker import IncidentTracker
+from monitor.records.samples.sampling import CycleSamples
 
 NOW = samples.NOW
 HEALTHY = samples.all_healthy()

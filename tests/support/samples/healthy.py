@@ -38,7 +38,7 @@ from monitor.model.verdict import (
     SubjectKind,
 )
 from monitor.records.history import with_ended
-from monitor.records.jobs import record_jobs
+from monitor.records.queue.record import record_jobs
 
 
 def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:

@@ -28,8 +28,8 @@ from monitor.model.job_log import JobFilter
 from monitor.model.ports import Store
 from monitor.model.records import NO_SAMPLE
 from monitor.model.status import Status
-from monitor.records.job_log import JobLog
-from monitor.records.overview import incident_doc, overview
+from monitor.records.job_log.reader import JobLog
+from monitor.records.views.overview import incident_doc, overview
 from monitor.reports import outage, report
 from monitor.status.build import document
 from monitor.status.headline import headline

@@ -9,8 +9,8 @@ from msgspec import structs
 from monitor.model.job_log import JobRow, JobTotals, add_up
 from monitor.model.records import Sample, Usage
 from monitor.model.text import DAY, HOUR
-from monitor.records import job_parts
 from monitor.records.archive import Archive, packed
+from monitor.records.job_log import parts as job_parts
 
 START = 20
 """Seconds that every runner takes to start: 2 for ARC, 1 for its node, 14 for its container, and 3 to connect."""

@@ -15,7 +15,7 @@ from support.web.sample_jobs import row
 from monitor.cli.options import Exit
 from monitor.model.job_log import GapReason, LogGap
 from monitor.model.text import DAY, HOUR
-from monitor.records import job_parts
+from monitor.records.job_log import parts as job_parts
 from monitor.status.build import packed
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock

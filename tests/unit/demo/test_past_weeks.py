@@ -8,7 +8,7 @@ from monitor.model.capacity import MemberLimits
 from monitor.model.job_log import JobFilter
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import DAYS, Archive
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
 from monitor.replay.capacity import Question, capacity
 from monitor.store.sqlite import SqliteStore
 

@@ -37,7 +37,7 @@ from monitor.notify.delivery import BATCH, EventReceiver, Outbox, secret
 from monitor.notify.notifier import Ledger, Receiver
 from monitor.notify.receivers import RESEND, PagerDuty, Webhook, event
 from monitor.notify.slack import Slack, message
-from monitor.records.paging import severity_of
+from monitor.records.incidents.paging import severity_of
 
 pytestmark = pytest.mark.anyio
 KEY = "R0123456789ABCDEF0123456789ABCDE"

@@ -11,8 +11,8 @@ from support.web.sample_jobs import row, store_rows
 from monitor.model.capacity import MemberLimits, PastOutageDoc
 from monitor.model.records import Cause, Impact, IncidentState, JobIncident
 from monitor.model.text import HOUR
-from monitor.records.capacity import question_for, rows_by_pool
-from monitor.records.job_log import JobLog
+from monitor.records.job_log.reader import JobLog
+from monitor.records.views.capacity import question_for, rows_by_pool
 from monitor.replay.capacity import Question, capacity
 from monitor.replay.capacity_fleet import best_change, fleet_capacity
 from monitor.reports.capacity import capacity_text
@@ -82,7 +82,7 @@ def test_full_pool_and_github_are_no_outages_of_a_region():
 
 @pytest.mark.anyio
 async def test_each_pool_gets_its_newest_rows(monkeypatch):
-    monkeypatch.setattr("monitor.records.capacity.MOST_JOBS", 3)
+    monkeypatch.setattr("monitor.records.views.capacity.MOST_JOBS", 3)
     store = SqliteStore.in_memory(FakeClock(NOW))
     await store_rows(store, [row(NOW - age, pool=pool) for age, pool in enumerate("abacaax", 1)], NOW)
     found = rows_by_pool(JobLog(store), "abcd", 0, NOW)

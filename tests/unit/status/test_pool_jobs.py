@@ -10,7 +10,7 @@ from monitor.model.flow import QUARTER, WINDOW, Flow, FlowState, JobCounts, Star
 from monitor.model.service import Service
 from monitor.model.switch import Fence, PoolState
 from monitor.records.history import read_back
-from monitor.records.jobs import record_jobs
+from monitor.records.queue.record import record_jobs
 from monitor.status.build import packed
 from monitor.status.pools import pool_flow_doc
 

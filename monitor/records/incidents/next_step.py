@@ -1,0 +1,61 @@
+"""Say what the operator should do next about an incident."""
+
+from collections.abc import Collection, Sequence
+
+from monitor.decide.manual import joint_remedy
+from monitor.model.fleet import Mode
+from monitor.model.records import UnfinishedJob
+from monitor.model.status import Status
+from monitor.model.text import is_command, listed, one_line, quoted
+from monitor.records.incidents.causes import Harm
+from monitor.records.wording import kind_name, opening_step
+
+
+def next_step(status: Status, harms: Sequence[Harm]) -> str:
+    """Return the one thing to do next about an incident's pools."""
+    names = {harm.pool.name for harm in harms}
+    decisions = [status.decisions[name] for name in status.decisions if name in names]
+    if remedies := [decision for decision in decisions if decision.command]:
+        return one_line((joint_remedy(status.fleet, status.pools, remedies) or remedies[0]).remedy)
+    if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
+        return f"No action needed yet. The {kind_name(running.kind)} to {listed(running.target)} is in progress."
+    if step := next(filter(None, map(opening_step, decisions)), ""):
+        return step
+    wanted = next((one for one in decisions if one.wanted and one.target and not one.needs_operator), None)
+    if wanted is not None and status.fleet.pools[wanted.pool].policy.mode is Mode.AUTO:
+        return f"No action needed yet. Jobs will move to {listed(wanted.target)} automatically if this continues."
+    first = max(harms, key=lambda harm: len(harm.jobs.waiting))
+    left = [job for harm in harms for job in harm.jobs.stranded]
+    if any(job.member == first.members[0].name for job in left):
+        return rerun_step(left) or "No action needed. arc-monitor is re-running the stranded jobs."
+    return first_step(first.finding.hints if first.finding else ()) or (
+        f"See the evidence: `arc-monitor explain {quoted(first.pool.name)}`"
+    )
+
+
+def rerun_step(jobs: Collection[UnfinishedJob]) -> str:
+    """Return how to re-run stranded and lost jobs with the present configuration; empty if the daemon does it."""
+    manual = [job for job in jobs if not (job.found and job.found.automatic)]
+    if not manual:
+        return ""
+    clusters = {job.cluster for job in manual}
+    command = f"arc-monitor stranded {quoted(min(clusters))}" if len(clusters) == 1 else "arc-monitor stranded"
+    eligible = [job.found is not None and not job.found.obstacle for job in manual]
+    if all(eligible):
+        return f"To re-run the stranded jobs: `{command} --rescue`"
+    if any(eligible):
+        return f"To re-run the eligible jobs and list the rest: `{command} --rescue`"
+    if any(job.found and job.found.only_unlisted for job in manual):
+        return f"The jobs are not in automation.rescue_repositories. To get a gh command for each: `{command}`"
+    return f"To list the jobs and their re-run commands: `{command}`"
+
+
+def first_step(hints: Sequence[str]) -> str:
+    """Return the first advice in a finding's hints, or else its first command; commands are in backticks."""
+    if not hints:
+        return ""
+    index = next((index for index, hint in enumerate(hints) if not is_command(hint)), None)
+    if index is None:
+        return f"See the details: `{one_line(hints[0])}`"
+    advice, *rest = map(one_line, hints[index:])
+    return f"{advice} `{rest[0]}`" if advice.endswith(":") and rest else advice

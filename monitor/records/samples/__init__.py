@@ -1,0 +1,1 @@
+"""Samples of each pool's jobs over time, and the share that started within the objective."""
