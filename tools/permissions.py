@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.auth import needed
+from monitor.observe.github.api.auth import needed
 
 HEAD = """\
 # GitHub permissions

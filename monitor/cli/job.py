@@ -47,12 +47,12 @@ from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Set
 from monitor.model.signal import Answer
 from monitor.model.text import quoted
 from monitor.model.urls import GitHubUrl, JobAddress
-from monitor.observe.github.auth import GhToken
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.job_reader import SEARCH_AFTER, JobReader
+from monitor.observe.github.api.auth import GhToken
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.runs_api import job_path, run_path
+from monitor.observe.github.api.user_token import LOOPBACK, user_token
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.github.runs_api import job_path, run_path
-from monitor.observe.github.user_token import LOOPBACK, user_token
+from monitor.observe.github.runs.job_reader import SEARCH_AFTER, JobReader
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of
 from monitor.onboard.draft import FoundCluster, draft

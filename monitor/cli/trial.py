@@ -102,7 +102,7 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     from dataclasses import replace
 
     from monitor.daemon.components import REAL
-    from monitor.observe.github.actions_service import Registration
+    from monitor.observe.github.api.actions_service import Registration
     from monitor.onboard.trial.run import Trial
     from monitor.onboard.trial.scratch import Scratch
     from monitor.system.clock import ServerTime, SystemClock

@@ -27,13 +27,13 @@ from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusP
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
-from monitor.observe.github.annotations import cancelled_on_purpose
-from monitor.observe.github.auth import GhToken
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.ended_jobs import EndedJobs
+from monitor.observe.github.api.auth import GhToken
+from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, full_names
-from monitor.observe.github.webhook_jobs import WorkflowJobs
-from monitor.observe.github.workflows import GitHubJobs
+from monitor.observe.github.queue.webhooks import WorkflowJobs
+from monitor.observe.github.runs.annotations import cancelled_on_purpose
+from monitor.observe.github.runs.control import GitHubJobs
+from monitor.observe.github.runs.ended_jobs import EndedJobs
 from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeTransport

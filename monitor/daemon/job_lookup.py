@@ -24,8 +24,8 @@ from monitor.model.signal import Answer, UnknownCause
 from monitor.model.status import Status
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.model.verdict import Assessment
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.job_reader import JobReader
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.runs.job_reader import JobReader
 from monitor.records.job_log.lookup import logged_job
 from monitor.terminal.explain.job_answer import PATH, JobAnswer, job_answer
 

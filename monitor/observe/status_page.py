@@ -9,7 +9,7 @@ from monitor.model.github import ServiceStatus, StatusObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import StatusPageAccess
 from monitor.model.signal import Answer, Path, Signal, UnknownCause
-from monitor.observe.github.responses import number
+from monitor.observe.github.api.responses import number
 from monitor.system.http import HttpClient, HttpResponse
 from monitor.system.log import clean
 

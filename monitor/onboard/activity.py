@@ -10,10 +10,10 @@ import msgspec
 from monitor.model.errors import Unauthorised
 from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.github.budget import HOUR
-from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.github.run_jobs import with_smaller_pages
-from monitor.observe.github.runs_api import (
+from monitor.observe.github.api.budget import HOUR
+from monitor.observe.github.api.client import PER_PAGE, GitHubClient
+from monitor.observe.github.api.run_jobs import with_smaller_pages
+from monitor.observe.github.api.runs_api import (
     RunPage,
     runs_path,
 )

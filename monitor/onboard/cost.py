@@ -12,14 +12,21 @@ from enum import StrEnum
 from monitor.model.fleet import Member, Pool, Timing
 from monitor.model.settings import GitHubAccess, StatusPageAccess
 from monitor.model.urls import Scope
-from monitor.observe.github.access_lists import LONG_EVERY
-from monitor.observe.github.auth import REFRESH_AHEAD, TOKEN_LIFE
-from monitor.observe.github.budget import ACCESS_LISTS, HOUR, LONG_ACCESS_LISTS, MONITORING, RUNNERS, SENTINELS_AT_LEAST
-from monitor.observe.github.client import PER_PAGE
-from monitor.observe.github.paging import SHORT
+from monitor.observe.github.api.auth import REFRESH_AHEAD, TOKEN_LIFE
+from monitor.observe.github.api.budget import (
+    ACCESS_LISTS,
+    HOUR,
+    LONG_ACCESS_LISTS,
+    MONITORING,
+    RUNNERS,
+    SENTINELS_AT_LEAST,
+)
+from monitor.observe.github.api.client import PER_PAGE
+from monitor.observe.github.api.paging import SHORT
+from monitor.observe.github.groups.access_lists import LONG_EVERY
+from monitor.observe.github.groups.runner_lists import ONE_LIST_FROM, REST, REST_PER_PAGE
 from monitor.observe.github.probe import VERSION_EVERY
-from monitor.observe.github.queued_jobs import HELD_RUNS_EVERY, HELD_STATUSES, STATUSES
-from monitor.observe.github.runner_lists import ONE_LIST_FROM, REST, REST_PER_PAGE
+from monitor.observe.github.queue.polled import HELD_RUNS_EVERY, HELD_STATUSES, STATUSES
 
 LIMIT = 5000
 """Lowest hourly limit of a GitHub token."""

@@ -24,12 +24,12 @@ from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, listed, quoted
 from monitor.model.urls import Scope
-from monitor.observe.github.auth import GhToken, Rights
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.auth import GhToken, Rights
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.runs_api import repository_path
+from monitor.observe.github.api.user_token import EnvironmentToken, user_token
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.github.runs_api import repository_path
-from monitor.observe.github.user_token import EnvironmentToken, user_token
-from monitor.observe.github.workflows import read_users
+from monitor.observe.github.runs.control import read_users
 from monitor.observe.kubernetes.kubeconfig import context_names, server_of
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.check.results import ClusterFacts

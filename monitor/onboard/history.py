@@ -16,14 +16,14 @@ from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.text import DAY, HOUR, count, name_list, plain, span
 from monitor.model.urls import Scope
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.ended_jobs import report_of
-from monitor.observe.github.job_history import History, HistoryReader
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.runs_api import RunEntry
+from monitor.observe.github.api.schemas import WorkflowJobShape
+from monitor.observe.github.api.user_token import user_token
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.github.run_cache import RunCache
-from monitor.observe.github.runs_api import RunEntry
-from monitor.observe.github.schemas import WorkflowJobShape
-from monitor.observe.github.user_token import user_token
+from monitor.observe.github.runs.cache import RunCache
+from monitor.observe.github.runs.ended_jobs import report_of
+from monitor.observe.github.runs.history import History, HistoryReader
 from monitor.onboard.discovery import OnProgress, Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery
 from monitor.records.job_log.period import Period

@@ -18,10 +18,10 @@ from monitor.model.signal import Answer
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.text import listed, plain, quoted
 from monitor.model.urls import Scope
-from monitor.observe.github.auth import WORKFLOW_FILES, GhToken, needed
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.gates import GroupReader, Part
-from monitor.observe.github.workflow_files import read_requests
+from monitor.observe.github.api.auth import WORKFLOW_FILES, GhToken, needed
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.groups.gates import GroupReader, Part
+from monitor.observe.github.workflow_files.reader import read_requests
 from monitor.observe.kubernetes.kubeconfig import server_of
 from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import OnProgress, Wanted, discover

@@ -12,7 +12,7 @@ from monitor.decide.rescue import MOST_TRIES
 from monitor.model.errors import Unauthorised
 from monitor.model.request import Verb
 from monitor.model.rescue import is_rescue
-from monitor.observe.github.workflows import GitHubJobs
+from monitor.observe.github.runs.control import GitHubJobs
 from monitor.sim.build import Layout, scale_set_name
 from monitor.sim.jobs import JobState
 from monitor.status.headline import headline

@@ -6,7 +6,7 @@ from support.e2e.operator import ask
 from support.e2e.rig import AWAY, SETTLED, Rig
 
 from monitor.model.request import Verb
-from monitor.observe.github.queued_jobs import ReadBudget
+from monitor.observe.github.queue.polled import ReadBudget
 from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio

@@ -6,7 +6,7 @@ import pytest
 from support.e2e.rig import AWAY, HOME, REGIONS, SETTLED, START, Rig
 
 from monitor.model.status import Status
-from monitor.observe.github.queued_jobs import RUNS_PER_STATUS
+from monitor.observe.github.queue.polled import RUNS_PER_STATUS
 from monitor.replay import replay_frames
 from monitor.status.build import document
 from monitor.status.schema import PoolFlowDoc

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from support.e2e.gate_rigs import GateRig, ScaleSetGroupRig, VariableRig
 from support.e2e.rig import AWAY, HOME, SETTLED
 
-from monitor.observe.github.auth import needed
+from monitor.observe.github.api.auth import needed
 from monitor.onboard.check import preflight
 from monitor.onboard.check.results import Result, Row
 from monitor.onboard.check_facts import gather

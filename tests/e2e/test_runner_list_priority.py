@@ -4,8 +4,8 @@ import pytest
 from support.e2e.rig import AWAY, HOME, ONE_STEP, Rig
 
 from monitor.model.verdict import BlockCode
-from monitor.observe.github import runner_lists
-from monitor.observe.github.budget import Share
+from monitor.observe.github.api.budget import Share
+from monitor.observe.github.groups import runner_lists
 
 pytestmark = pytest.mark.anyio
 

@@ -52,7 +52,7 @@ async def test_single_cluster_advice_does_not_harm_another_cluster(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, named: bool, code: str
 ) -> None:
     if not named:  # an old GitHub Enterprise Server reports no runner version
-        monkeypatch.setattr("monitor.observe.github.runner_lists._versions", lambda _: {})
+        monkeypatch.setattr("monitor.observe.github.groups.runner_lists._versions", lambda _: {})
     rig = Alone(tmp_path, layout=Layout.SHARED_GROUP)
     advice: set[str] = set()
 

@@ -7,7 +7,7 @@ import pytest
 from support.e2e.rig import AWAY, HOME, Rig
 from support.github.deliveries import delivery, job, started
 
-from monitor.observe.github.webhook_jobs import WARM_AFTER
+from monitor.observe.github.queue.webhooks import WARM_AFTER
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

@@ -8,7 +8,7 @@ from monitor.act.gates.runs_on_variable import RunsOnVariable
 from monitor.act.gates.scale_set_group import ScaleSetGroup
 from monitor.model.fleet import GateStrategy
 from monitor.model.ports import Clock, Gate
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.client import GitHubClient
 
 STRATEGIES: Mapping[GateStrategy, Callable[[Mapping[str, GitHubClient], Clock, Canaries], Gate]] = {
     GateStrategy.RUNNER_GROUP_ACCESS: RunnerGroupAccess,

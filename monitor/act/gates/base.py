@@ -9,9 +9,9 @@ from monitor.model.fleet import GateRef
 from monitor.model.github import Repository, RunnerGroup, Variable, Visibility
 from monitor.model.ports import Call, Clock
 from monitor.model.switch import Access, GateImage, Placement
-from monitor.observe.github.access_lists import pager, read_fresh
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.schemas import GroupShape
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.schemas import GroupShape
+from monitor.observe.github.groups.access_lists import pager, read_fresh
 
 Canaries: TypeAlias = Callable[[GateRef], frozenset[str]]
 """Returns the full names of the repositories that have access while a gate is closed."""

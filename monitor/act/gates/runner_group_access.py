@@ -26,7 +26,7 @@ from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
 from monitor.model.text import count
 from monitor.model.verdict import GateState
-from monitor.observe.github.access_lists import sees_whole
+from monitor.observe.github.groups.access_lists import sees_whole
 from monitor.system.concurrency import gather_all
 
 _WIDTH = (Visibility.SELECTED, Visibility.PRIVATE, Visibility.ALL)

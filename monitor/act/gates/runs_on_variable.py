@@ -18,7 +18,7 @@ from monitor.model.github import Variable
 from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
 from monitor.model.verdict import GateState
-from monitor.observe.github.schemas import VariableShape
+from monitor.observe.github.api.schemas import VariableShape
 
 
 def state_of(image: GateImage, access: Access, canary: frozenset[str]) -> GateState:

@@ -18,7 +18,7 @@ from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage, Placement
 from monitor.model.text import count
 from monitor.model.verdict import GateState
-from monitor.observe.github.actions_service import ActionsService
+from monitor.observe.github.api.actions_service import ActionsService
 
 PATH = "/_apis/runtime/runnerscalesets/"
 """Path of scale sets at the Actions service."""

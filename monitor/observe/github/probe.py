@@ -39,17 +39,17 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.model.text import count, day
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.github.access_lists import PART as ACCESS_LISTS
-from monitor.observe.github.actions_service import ActionsService
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.gates import PART as VARIABLES
-from monitor.observe.github.gates import GroupReader, VariableReader
-from monitor.observe.github.job_kinds import JobKinds
-from monitor.observe.github.part import Part
-from monitor.observe.github.queued_jobs import JobStarts, QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
-from monitor.observe.github.responses import gap_of, signal_of
-from monitor.observe.github.schemas import MetaShape
-from monitor.observe.github.webhook_jobs import MAX_WAITING, Served, WorkflowJobs
+from monitor.observe.github.api.actions_service import ActionsService
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.part import Part
+from monitor.observe.github.api.responses import gap_of, signal_of
+from monitor.observe.github.api.schemas import MetaShape
+from monitor.observe.github.groups.access_lists import PART as ACCESS_LISTS
+from monitor.observe.github.groups.gates import PART as VARIABLES
+from monitor.observe.github.groups.gates import GroupReader, VariableReader
+from monitor.observe.github.queue.kinds import JobKinds
+from monitor.observe.github.queue.polled import JobStarts, QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
+from monitor.observe.github.queue.webhooks import MAX_WAITING, Served, WorkflowJobs
 
 PART = "scale_sets"
 

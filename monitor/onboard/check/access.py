@@ -14,7 +14,7 @@ from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, StoreS
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import DAY, count, date, duration, listed, quoted
 from monitor.model.urls import Scope, gh
-from monitor.observe.github.budget import reserve
+from monitor.observe.github.api.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
 from monitor.onboard.check.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
 

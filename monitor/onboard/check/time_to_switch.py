@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Pool, Serve, Thresholds, Timing
 from monitor.model.text import duration
-from monitor.observe.github.queued_jobs import HELD_FOR
+from monitor.observe.github.queue.polled import HELD_FOR
 from monitor.onboard.check.results import Area, Row
 
 WRITES = 2

@@ -17,18 +17,18 @@ from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.urls import Scope
 from monitor.model.workflow_requests import WorkflowRequests
-from monitor.observe.github.access_lists import pager, read_fresh, sees_whole
-from monitor.observe.github.actions_service import token_path
-from monitor.observe.github.auth import Rights, variables
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
-from monitor.observe.github.runs_api import (
+from monitor.observe.github.api.actions_service import token_path
+from monitor.observe.github.api.auth import Rights, variables
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.runs_api import (
     RunPage,
     runs_path,
 )
-from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
-from monitor.observe.github.workflow_files import read_requests
-from monitor.observe.github.workflows import read_inputs, read_users, workflow_state
+from monitor.observe.github.api.schemas import FullNameShape, RegistrationTokenShape
+from monitor.observe.github.groups.access_lists import pager, read_fresh, sees_whole
+from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
+from monitor.observe.github.runs.control import read_inputs, read_users, workflow_state
+from monitor.observe.github.workflow_files.reader import read_requests
 from monitor.onboard.activity import read_activity
 from monitor.onboard.check.access import repository_keys
 from monitor.onboard.check.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried

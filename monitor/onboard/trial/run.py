@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.text import full_stop
 from monitor.model.trial import Assumption, Observed, Result, TrialResults
-from monitor.observe.github.access_lists import sees_whole
-from monitor.observe.github.schemas import GroupShape
+from monitor.observe.github.api.schemas import GroupShape
+from monitor.observe.github.groups.access_lists import sees_whole
 from monitor.onboard.trial.routing import RoutingTrial
 from monitor.onboard.trial.scratch import READ_BACK_WITHIN, ListRejected, Scratch
 

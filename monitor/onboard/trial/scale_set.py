@@ -10,8 +10,8 @@ import msgspec
 
 from monitor.model.errors import Permanent, Transient, Unreachable
 from monitor.model.ports import Clock
-from monitor.observe.github.actions_service import Registration
-from monitor.observe.github.responses import error_of, json_bytes
+from monitor.observe.github.api.actions_service import Registration
+from monitor.observe.github.api.responses import error_of, json_bytes
 from monitor.system.http import HttpClient, HttpResponse
 
 _SCALE_SETS = "_apis/runtime/runnerscalesets"

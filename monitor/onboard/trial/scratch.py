@@ -16,14 +16,14 @@ from monitor.model.ports import Clock
 from monitor.model.runs import RunJobs
 from monitor.model.settings import GitHubAccess
 from monitor.model.text import full_stop
-from monitor.observe.github.actions_service import Registration
-from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.runs_api import (
+from monitor.observe.github.api.actions_service import Registration
+from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.runs_api import (
     RunPage,
     runs_path,
 )
-from monitor.observe.github.schemas import GroupShape, RepositoryShape
-from monitor.observe.github.workflows import GitHubJobs
+from monitor.observe.github.api.schemas import GroupShape, RepositoryShape
+from monitor.observe.github.runs.control import GitHubJobs
 from monitor.onboard.trial.scale_set import ScratchScaleSet
 from monitor.system.concurrency import gather_all
 

@@ -5,7 +5,7 @@ from support.effects.hours import play
 
 from monitor.act.stranded_search import Found
 from monitor.model.settings import RescueSettings
-from monitor.observe.github.workflows import GitHubJobs
+from monitor.observe.github.runs.control import GitHubJobs
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

@@ -13,7 +13,7 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.switch import Access, GateImage
 from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import GateState
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.client import GitHubClient
 from monitor.sim.accounts import Account
 from monitor.sim.organization import Group
 from monitor.sim.server import github_app

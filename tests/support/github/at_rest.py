@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from monitor.model.fleet import GateRef, GateStrategy, Member, Pool, Timing
 from monitor.model.settings import AppKey, GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.status_page import StatusPageProbe
 from monitor.onboard.cost import Kind, Sizes, hourly, hourly_of_page

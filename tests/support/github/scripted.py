@@ -16,7 +16,7 @@ from support.clock import FakeClock
 from monitor.model.fleet import GateRef, GateStrategy, Member, Pool, Timing
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
 from monitor.system.http import HttpClient
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from monitor.observe.github.auth import Rights
+from monitor.observe.github.api.auth import Rights
 from monitor.onboard.check_facts.environment import tried
 from monitor.onboard.check_facts.github import right
 

@@ -8,7 +8,7 @@ import pytest
 from support.web import tls_cert
 
 from monitor.model.errors import Unauthorised
-from monitor.observe.github.auth import TokenFile
+from monitor.observe.github.api.auth import TokenFile
 from monitor.system import files
 from monitor.system.files import KillSwitch, read_certificates, read_text
 
@@ -75,7 +75,7 @@ def test_file_on_an_unresponsive_disk_fails_without_affecting_others(
 
 
 def test_token_is_kept_when_its_disk_hangs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("monitor.observe.github.auth.RELOAD_EVERY", 0.0)
+    monkeypatch.setattr("monitor.observe.github.api.auth.RELOAD_EVERY", 0.0)
     path = tmp_path / "token"
     path.write_text("ghp_1")
     token = TokenFile(str(path))._file

@@ -23,7 +23,7 @@ from support.github.scripted import START
 from monitor.model.errors import Permanent
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.webhook_jobs import WorkflowJobs
+from monitor.observe.github.queue.webhooks import WorkflowJobs
 from monitor.web import webhook
 from monitor.web.server import listen, server
 from monitor.web.site import WEBHOOKS

@@ -16,7 +16,7 @@ from monitor.decide.moves import plan_move
 from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.switch import Outcome, PoolState
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.api.client import GitHubClient
 from monitor.store.sqlite import SqliteStore
 from monitor.system.http import HttpClient
 

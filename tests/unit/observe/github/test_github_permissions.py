@@ -6,7 +6,7 @@ import pytest
 
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.auth import needed
+from monitor.observe.github.api.auth import needed
 
 RUNNERS = "organization_self_hosted_runners"
 

@@ -1,0 +1,1 @@
+"""The jobs that are queued now, from polls and from webhooks."""
