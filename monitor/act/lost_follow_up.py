@@ -13,8 +13,8 @@ import structlog
 
 from monitor.act.rescue import Rescue
 from monitor.act.stored_losses import read_lost_jobs, write_lost_jobs
-from monitor.decide.loss_states import after_failed_reading, after_reading, counted, left, rerun, with_seen
-from monitor.decide.lost_jobs import LostRun, losing_pool, may_start, obstacle, open_runs, rerun_of, to_rerun
+from monitor.decide.reruns.loss_states import after_failed_reading, after_reading, counted, left, rerun, with_seen
+from monitor.decide.reruns.lost_jobs import LostRun, losing_pool, may_start, obstacle, open_runs, rerun_of, to_rerun
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Transient

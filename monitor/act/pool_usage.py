@@ -6,8 +6,8 @@ It keeps in memory the demand of each member, and the repositories and runs whos
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from monitor.decide.demand import DemandRecord, with_reading
-from monitor.decide.rescue import PastRescues
+from monitor.decide.reruns.demand import DemandRecord, with_reading
+from monitor.decide.reruns.stranded_runs import PastRescues
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet

@@ -10,7 +10,7 @@ from typing import Final
 import msgspec
 import structlog
 
-from monitor.decide.rescue_steps import awaits_rerun, forbids_reruns
+from monitor.decide.reruns.steps import awaits_rerun, forbids_reruns
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Archived, Clock
 from monitor.model.rescue import RescuedRun, RescueStage

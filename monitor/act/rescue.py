@@ -15,8 +15,8 @@ import structlog
 
 from monitor.act.gate_writer import Guard
 from monitor.act.rerun_access import RerunAccess
-from monitor.decide.rescue_rules import IN_PROGRESS, NEWER_RUN
-from monitor.decide.rescue_steps import (
+from monitor.decide.reruns.rules import IN_PROGRESS, NEWER_RUN
+from monitor.decide.reruns.steps import (
     FORCE_AFTER,
     Write,
     after_giving_up,

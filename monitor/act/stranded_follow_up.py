@@ -11,9 +11,8 @@ import structlog
 
 from monitor.act.rescue import Rescue
 from monitor.act.stranded_search import Found, StrandedJobSearch, distinct, merged
-from monitor.decide.rescue import PastRescues
-from monitor.decide.situation import Situation
-from monitor.decide.stranded_jobs import (
+from monitor.decide.reruns.evidence import StrandingEvidence
+from monitor.decide.reruns.search import (
     TOO_SOON,
     after_search,
     assigned_until,
@@ -25,7 +24,8 @@ from monitor.decide.stranded_jobs import (
     unsettled,
     worth_storing,
 )
-from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.decide.reruns.stranded_runs import PastRescues
+from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import HOSTED, Fleet, Member

@@ -12,10 +12,10 @@ from dataclasses import replace
 
 from monitor.act.rescue import Rescue
 from monitor.act.stranded_search import Found, StrandedJobSearch
-from monitor.decide.lost_jobs import reruns_lost_jobs
 from monitor.decide.manual import members_named, refuse_stopped
-from monitor.decide.rescue import RunDecision
-from monitor.decide.rescue_rules import BY_OPERATOR, IN_PROGRESS, JOB_STARTED, blocks
+from monitor.decide.reruns.lost_jobs import reruns_lost_jobs
+from monitor.decide.reruns.rules import BY_OPERATOR, IN_PROGRESS, JOB_STARTED, blocks
+from monitor.decide.reruns.stranded_runs import RunDecision
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, Member

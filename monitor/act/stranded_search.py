@@ -12,10 +12,17 @@ import structlog
 
 from monitor.act.pool_usage import PoolUsage
 from monitor.assess.stranding import StrandingState
-from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, failed_since_lost, with_runs_at_work
-from monitor.decide.rescue_rules import Routing, needs_runs_on
+from monitor.decide.reruns.evidence import Judged, StrandingEvidence
+from monitor.decide.reruns.rules import Routing, needs_runs_on
+from monitor.decide.reruns.stranded_runs import (
+    LISTED,
+    PastRescues,
+    RunDecision,
+    decide_runs,
+    failed_since_lost,
+    with_runs_at_work,
+)
 from monitor.decide.situation import Situation
-from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run, Visibility

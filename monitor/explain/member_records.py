@@ -4,8 +4,8 @@ The daemon's own lookups and the command line, which reads the result from the s
 """
 
 from monitor.act.pool_usage import PoolUsage
+from monitor.decide.reruns.evidence import StrandingEvidence
 from monitor.decide.situation import Situation
-from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.explain.job_options import fault_of
 from monitor.model.fleet import Fleet, GateStrategy
 from monitor.model.job_place import MemberRecord

@@ -7,7 +7,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 
-from monitor.decide.stranded_jobs import shut_members, strands
+from monitor.decide.reruns.search import shut_members, strands
 from monitor.decide.wording import step_label
 from monitor.model.fleet import HOSTED
 from monitor.model.member_name import MemberName, member_name

@@ -6,7 +6,7 @@ import pytest
 from support.e2e.operator import ask
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
-from monitor.decide.stranded_jobs import shut_members
+from monitor.decide.reruns.search import shut_members
 from monitor.model.request import Verb
 from monitor.model.switch import Intent, SwitchKind
 from monitor.reports import incident

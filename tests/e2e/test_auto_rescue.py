@@ -8,7 +8,7 @@ from support.e2e.operator import ask, submit
 from support.e2e.outage import Outage
 from support.e2e.rig import AWAY, HOME, Killed
 
-from monitor.decide.rescue import MOST_TRIES
+from monitor.decide.reruns.stranded_runs import MOST_TRIES
 from monitor.model.errors import Unauthorised
 from monitor.model.request import Verb
 from monitor.model.rescue import is_rescue

@@ -12,7 +12,7 @@ from functools import partial
 from itertools import zip_longest
 
 from monitor.assess.flow import SEVERAL_JOBS
-from monitor.decide.stranded_jobs import LONGEST_INTERVAL, shut_members
+from monitor.decide.reruns.search import LONGEST_INTERVAL, shut_members
 from monitor.model.fleet import Member
 from monitor.model.flow import RECENT, Flow, FlowState
 from monitor.model.job_place import JobState

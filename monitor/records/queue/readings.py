@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from monitor.decide.stranded_jobs import shut_members
+from monitor.decide.reruns.search import shut_members
 from monitor.model.fleet import Fleet, Member, Pool, Thresholds
 from monitor.model.flow import UNKNOWN_FLOW, Flow
 from monitor.model.records import UnfinishedJob

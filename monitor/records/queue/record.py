@@ -7,7 +7,7 @@ import math
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
-from monitor.decide.stranded_jobs import strands
+from monitor.decide.reruns.search import strands
 from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import Flow
 from monitor.model.job_place import JobState

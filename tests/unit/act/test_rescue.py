@@ -9,8 +9,8 @@ from support.decide.scene import NOW
 
 from monitor.act.gate_writer import Guard
 from monitor.act.rescue import AT_ONCE, TIME_LIMIT, Rescue
-from monitor.decide.rescue import PastRescues
-from monitor.decide.rescue_steps import FIRST_WAIT
+from monitor.decide.reruns.steps import FIRST_WAIT
+from monitor.decide.reruns.stranded_runs import PastRescues
 from monitor.model.errors import Conflict, Permanent, Transient, Unreachable
 from monitor.model.github import Job
 from monitor.model.request import Request, RequestState, Verb

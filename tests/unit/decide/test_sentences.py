@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from support.decide.scene import NOW, Scene, decided, intent, pool
 
-from monitor.decide.rescue import PastRescues
+from monitor.decide.reruns.stranded_runs import PastRescues
 from monitor.decide.wording import UNDONE, step_label, switch_state
 from monitor.model.fleet import Mode
 from monitor.model.rescue import RescuedRun, RescueStage

@@ -6,8 +6,8 @@ import pytest
 from support import samples
 from support.samples.healthy import with_job_record
 
-from monitor.decide.rescue_rules import NOT_ALLOWED
-from monitor.decide.stranded_jobs import TOO_SOON
+from monitor.decide.reruns.rules import NOT_ALLOWED
+from monitor.decide.reruns.search import TOO_SOON
 from monitor.model.switch import Fence, LeftBehind, PoolState, StrandedJob, SwitchKind
 from monitor.status.headline import headline
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from monitor.decide.rescue_timing import worth_interrupting
+from monitor.decide.reruns.timing import worth_interrupting
 from monitor.model.github import Job
 from monitor.model.runs import RunJobs
 

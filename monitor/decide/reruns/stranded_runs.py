@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.stranding import Stranding, StrandingState
-from monitor.decide import rescue_rules as rules
-from monitor.decide.rescue_timing import worth_interrupting
-from monitor.decide.stranding_evidence import Judged, StrandingEvidence
+from monitor.decide.reruns import rules
+from monitor.decide.reruns.evidence import Judged, StrandingEvidence
+from monitor.decide.reruns.timing import worth_interrupting
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Job, Run
 from monitor.model.request import Request, RequestState

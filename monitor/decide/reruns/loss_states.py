@@ -7,7 +7,7 @@ of an eviction, and containers outlive their kubelet. The job's conclusion at Gi
 from collections.abc import Iterable
 from dataclasses import replace
 
-from monitor.decide.lost_jobs import LostRun
+from monitor.decide.reruns.lost_jobs import LostRun
 from monitor.model.losses import KEPT_FOR, LossCause, LossState, LostJobs, RunnerLoss
 from monitor.model.runs import RunJobs
 from monitor.model.settings import RescueSettings

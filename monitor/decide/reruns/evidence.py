@@ -13,7 +13,7 @@ from monitor.assess.stranding import (
     Stranding,
     StrandingState,
 )
-from monitor.decide.demand import DemandRecord
+from monitor.decide.reruns.demand import DemandRecord
 from monitor.decide.restore import RESTORE
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from support.decide.scene import EU, NOW, Scene, intent
 
-from monitor.decide.stranded_jobs import MOST_JOBS, MOST_LINES, after_search, search_due, unsettled
-from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.decide.reruns.evidence import StrandingEvidence
+from monitor.decide.reruns.search import MOST_JOBS, MOST_LINES, after_search, search_due, unsettled
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, Step, StepAction, StepRecord, StrandedJob
 
 MEMBER = f"linux@{EU}"

@@ -6,10 +6,10 @@ import pytest
 from support.decide.scene import EU, NOW, US, Scene, hold, intent, verdict
 
 from monitor.assess.stranding import Alternative, Holding, QueuePosition, StrandingState, stranding
-from monitor.decide.demand import with_reading
-from monitor.decide.rescue import PastRescues, decide_runs
-from monitor.decide.rescue_rules import Routing
-from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.decide.reruns.demand import with_reading
+from monitor.decide.reruns.evidence import StrandingEvidence
+from monitor.decide.reruns.rules import Routing
+from monitor.decide.reruns.stranded_runs import PastRescues, decide_runs
 from monitor.model.fleet import DELAYS, Thresholds, Timing
 from monitor.model.flow import Demand
 from monitor.model.github import Job

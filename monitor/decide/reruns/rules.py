@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from monitor.decide.guard import Change, guard
+from monitor.decide.reruns.evidence import Judged, StrandingEvidence
 from monitor.decide.situation import Situation
-from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.fleet import Fleet, GateStrategy, Member
 from monitor.model.github import Job, RunnerGroup, Visibility, folded
 from monitor.model.runs import DEFAULT_EVENTS, NewerRun, RunJobs, RunsOn, event_risk, matrix_of

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from monitor.decide.stranding_evidence import StrandingEvidence, step_times
+from monitor.decide.reruns.evidence import StrandingEvidence, step_times
 from monitor.model.fleet import Member
 from monitor.model.github import Run
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob, SwitchKind

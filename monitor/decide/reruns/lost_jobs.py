@@ -8,8 +8,8 @@ which depend on a lost one may run again: the operator has declared that safe.
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from monitor.decide import rescue_rules as rules
 from monitor.decide.guard import Change, guard
+from monitor.decide.reruns import rules
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Pool
 from monitor.model.flow import UNKNOWN_FLOW

@@ -7,7 +7,7 @@ keep the daemon from cancelling it again.
 from dataclasses import replace
 from enum import Enum, auto
 
-from monitor.decide.rescue_rules import JOB_STARTED, active_job, held_job
+from monitor.decide.reruns.rules import JOB_STARTED, active_job, held_job
 from monitor.model.errors import MonitorError, Transient, Unauthorised
 from monitor.model.github import Job
 from monitor.model.rescue import RescuedRun, RescueStage
