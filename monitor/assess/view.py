@@ -261,7 +261,7 @@ class MemberView:
         shared_queue: the same, with the jobs that were queued for another member, going by the time of a failover.
             ``counts`` are the runners of its group.
         quick: all its runners have started quickly for days, so ``pending_after`` is shorter than configured.
-            The pool then fails over within 100 s of a region outage (``tests/e2e/test_start_times.py``).
+            The pool then fails over within 100 s of a region outage (``tests/e2e/diagnosis/test_start_times.py``).
         competing_pools: other pools that may take some of its waiting jobs.
         group_memory: the memory of its runner group.
         actions_service: the Actions service's answer about its scale set; None if there is none.

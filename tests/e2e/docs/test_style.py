@@ -1,4 +1,4 @@
-"""The check of the wording, which every scenario's output must pass in ``e2e/test_scenario_files.py``."""
+"""The check of the wording, which every scenario's output must pass in ``e2e/scenarios/test_scenario_files.py``."""
 
 import pytest
 from support.paths import ROOT

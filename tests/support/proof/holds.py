@@ -180,7 +180,7 @@ HOLDS: Mapping[BlockCode, Hold] = {
 """By block."""
 
 ELSEWHERE = {
-    BlockCode.ASK_FIRST: "tests/e2e/test_scenario_files.py",
+    BlockCode.ASK_FIRST: "tests/e2e/scenarios/test_scenario_files.py",
     BlockCode.LESS_CAPACITY: "tests/unit/decide/test_overflow.py",
     BlockCode.TARGET_UNTESTED: "tests/unit/decide/test_blocks.py",
 }

@@ -62,9 +62,9 @@ def test_every_catalogue_id_of_a_rule_has_a_file() -> None:
 
 
 NOT_PLAYED = {
-    "StoreUnwritable": "the daemon's own disk is no part of the world: tests/e2e/test_store_trouble.py",
-    "StoreSlow": "the management cluster is no part of the world: tests/e2e/test_slow_store.py",
-    "ScaleSetMoved": "GitHub moves no scale set by itself: tests/e2e/test_service_path.py",
+    "StoreUnwritable": "the daemon's own disk is no part of the world: tests/e2e/daemon/test_store_trouble.py",
+    "StoreSlow": "the management cluster is no part of the world: tests/e2e/daemon/test_slow_store.py",
+    "ScaleSetMoved": "GitHub moves no scale set by itself: tests/e2e/diagnosis/test_service_path.py",
     "ListenerAstray": "simulated controllers replace a listener in time: tests/unit/assess/test_assess_listeners.py",
     "VersionMismatch": "the world's clusters have one release: tests/unit/assess/test_assess_listeners.py",
     "VersionSkew": "the same",
