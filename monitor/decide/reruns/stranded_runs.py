@@ -1,6 +1,6 @@
 """Decide which runs with stranded jobs may be re-run, and whether the daemon does that by itself.
 
-GitHub can only cancel a whole run, and only re-run a run that has ended. ``rescue_rules`` has the conditions that a run
+GitHub can only cancel a whole run, and only re-run a run that has ended. ``rules.py`` has the conditions that a run
 must meet. A job that has started may have done half of a deployment, so it is interrupted or run a second time only if
 its workflow is listed as repeatable.
 """

@@ -1,4 +1,4 @@
-"""Write the job log to the store, each row once. ``job_parts.py`` describes the stored form."""
+"""Write the job log to the store, each row once. ``parts.py`` describes the stored form."""
 
 import asyncio
 from collections import OrderedDict, defaultdict

@@ -1,6 +1,6 @@
 """Keep the record of each pool's unfinished jobs. Incidents, alerts, the headline and the reports all read it.
 
-It joins ``named_jobs`` and ``counted_jobs``, so that each job is in it once.
+It joins ``named.py`` and ``counted.py``, so that each job is in it once.
 """
 
 import math

@@ -1,6 +1,7 @@
 """Cheap parts of a daemon in simulated time: HTTP without httpx, a store with a read cache, and no rendering.
 
-They answer and fail as the real parts do, for a third of the processor time; ``tests/e2e/scenarios/test_parts.py`` compares them.
+They answer and fail as the real parts do, for a third of the processor time.
+``tests/e2e/scenarios/test_parts.py`` compares them.
 """
 
 import asyncio
@@ -33,7 +34,7 @@ class UnrenderedDaemon(Daemon):
 
 
 class NoForecasts(Takeovers):
-    """Forecasts nothing: that would take a third of the time, and ``e2e/forecasts/test_takeover.py`` tests the forecasts."""
+    """Forecasts nothing: that would take a third of the time, and ``e2e/forecasts`` tests the forecasts."""
 
     def renewed(self, present: Present) -> Mapping[str, Takeover]:  # noqa: ARG002 - as in the class
         return {}

@@ -1,4 +1,4 @@
-"""Permissions that a connection needs for each feature; tests/e2e/onboard/test_permissions.py verifies them end to end."""
+"""Permissions that a connection needs for each feature; tests/e2e/onboard verifies them end to end."""
 
 from typing import Any
 
