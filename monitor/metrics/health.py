@@ -5,7 +5,7 @@ from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.records.alert_names import headline, slug_of, title_of
-from monitor.records.incidents.paging import severity_of
+from monitor.records.incidents.paging import own_severity, severity_of
 from monitor.records.muting import is_muted
 
 VALUES = ", ".join(f"{health.value} {'no data' if health is Health.BLIND else health.word}" for health in Health)
@@ -43,6 +43,13 @@ TEXT = gauge(
     "summary",
     "sentence",
     "runbook",
+)
+CAN_WAIT = gauge(
+    "finding_can_wait",
+    "1 for each finding of severity page that is reported as a ticket, because its incident doesn't page.",
+    "code",
+    "kind",
+    "subject",
 )
 MUTED = gauge(
     "finding_muted", "1 for each active ticket that notify.mute applies to.", "code", "kind", "subject", "severity"
@@ -96,18 +103,21 @@ def samples(status: Status) -> Samples:
 def _findings(status: Status) -> Samples:
     ranks: dict[tuple[str, ...], str] = {}
     texts: dict[tuple[str, ...], str] = {}
+    tickets: dict[tuple[str, ...], Severity] = {}
     for verdict in status.assessment.verdicts.values():
         for number, finding in enumerate(verdict.findings):
-            labels = finding_labels(finding, severity_of(finding, status))
+            severity = own_severity(finding, status)
+            labels = finding_labels(finding, severity)
+            if severity_of(finding, status) is Severity.TICKET:
+                tickets.setdefault(labels[:4], severity)
             if number == 0 or labels not in ranks:
                 ranks[labels] = OUTRANKED if number else CHOSEN
                 texts[labels[:3]] = status.sentences.get((finding.code, finding.subject), finding.sentence)
     for labels, rank in ranks.items():
         yield FINDING(*labels, rank, value=1)
-    tickets = dict.fromkeys(
-        labels[:4] for labels in ranks if labels[FINDING.labels.index("severity")] == Severity.TICKET
-    )
-    for code, kind, name, pool in tickets:
+    for (code, kind, name, pool), severity in tickets.items():
+        if severity is Severity.PAGE:
+            yield CAN_WAIT(code, kind, name, value=1)
         if is_muted(status, code, [pool]):
             yield MUTED(code, kind, name, Severity.TICKET, value=1)
     for (code, kind, name), sentence in texts.items():

@@ -7,7 +7,7 @@ groups:
   - record: instance:arc_monitor_leader:outranked
     expr: (instance:arc_monitor_leader:rank < 2) < on (installation) group_left max by (installation) (instance:arc_monitor_leader:rank)
   - record: subject:arc_monitor_finding:max
-    expr: max by (installation, code, kind, subject, pool, cluster, severity, reaction) (arc_monitor_finding{rank="chosen", reaction!="none"} unless on (installation, code, kind, subject, severity) arc_monitor_finding_muted unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+    expr: max by (installation, code, kind, subject, pool, cluster, severity, reaction) ((label_replace(arc_monitor_finding{rank="chosen", reaction!="none"} and on (installation, job, instance, code, kind, subject) arc_monitor_finding_can_wait, "severity", "ticket", "", "") or ignoring (severity) arc_monitor_finding{rank="chosen", reaction!="none"}) unless on (installation, code, kind, subject, severity) arc_monitor_finding_muted unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
   - record: pool_code:arc_monitor_block:max
     expr: max by (installation, pool, code) (arc_monitor_block unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
   - record: pool_cluster:arc_monitor_switch_wanted:max

@@ -47,6 +47,8 @@ REMEMBERED = HOUR
 
 UNSEEN = "Paged because arc-monitor can't see whether jobs are queued."
 
+_OWN_TROUBLES = frozenset({SubjectKind.GITHUB, SubjectKind.OBSERVER})
+
 _ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
 """Kinds of switches that don't change the active cluster, so their outcomes never page."""
 
@@ -254,17 +256,30 @@ def severity_of_pool(pool: str, status: Status) -> Severity:
 
 def severity_of(finding: Finding, status: Status) -> Severity:
     """Return the severity with which a finding is reported. While it holds up jobs, their incident decides."""
+    records, severity = status.records, own_severity(finding, status)
+    if severity is not Severity.PAGE or finding.subject.kind in _OWN_TROUBLES:
+        return severity
+    pools = _pools_of(finding, status)
+    in_incident = pools.intersection(pool for incident in records.incidents for pool in incident.open_pools)
+    is_ticket = pools.isdisjoint(records.paging) and any(records.of(pool).held_up for pool in in_incident)
+    return Severity.TICKET if is_ticket else severity
+
+
+def own_severity(finding: Finding, status: Status) -> Severity:
+    """Return the severity of a finding without waiting for the table, as ``arc_monitor_finding`` has it.
+
+    Users' rules wait for some minutes themselves, and would start again if the label changed meanwhile.
+    """
     records = status.records
     # Its alert inhibits all others, so it has to page in their place.
     if alert_of_finding(finding.code) == OBSERVER_BLIND and any(one.is_urgent for one in records.incidents):
         return Severity.PAGE
-    if finding.severity is not Severity.PAGE or finding.subject.kind in {SubjectKind.GITHUB, SubjectKind.OBSERVER}:
+    if finding.severity is not Severity.PAGE or finding.subject.kind in _OWN_TROUBLES:
         return finding.severity
     pools = _pools_of(finding, status)
     if not pools.isdisjoint(records.paging):
         return Severity.PAGE
-    in_incident = pools.intersection(pool for incident in records.incidents for pool in incident.open_pools)
-    if any(records.of(pool).held_up for pool in in_incident) or _is_handled(finding, status):
+    if _is_handled(finding, status):
         return Severity.TICKET
     # No job is seen to wait. That is good news only if another cluster is seen to start them.
     return Severity.TICKET if all(is_unaffected(status, pool) for pool in pools) else Severity.PAGE

@@ -37,7 +37,12 @@ STUCK_IN_JOB_A = {
 LOST = 'code="RunnersLost",kind="member",subject="linux@eu",severity="ticket"'
 LOST_IN_BOTH = {f'finding{{{own},{LOST},rank="chosen",reaction="alert"}}': UP for own in (A, B)}
 
+BUSY = f'{A},code="AllBusy",kind="member",subject="linux@eu"'
+OVERLOADED = {f'finding{{{BUSY},severity="page",rank="chosen",reaction="alert"}}': UP}
+
 CASES = [
+    ("Finding", OVERLOADED, 'severity="page"'),
+    ("Finding", OVERLOADED | {f"finding_can_wait{{{BUSY}}}": UP}, 'severity="ticket"'),
     ("Finding", LOST_IN_BOTH | {f"finding_muted{{{B},{LOST}}}": UP}, 'installation="a"'),
     ("NoLeader", {f"leader{{{A}}}": "0x30", f"leader{{{B}}}": UP}, 'installation="a"'),
     ("NoLeader", FOLLOWER_IN_JOB_A | stores("x", "x"), None),

@@ -155,3 +155,15 @@ def test_outage_that_hides_its_queue_pages_without_an_incident():
     assert headline(status).attention == "now"
     [alert] = alerts_of(status, {}, NOW)
     assert "Paged because arc-monitor can't see whether jobs are queued." in alert.brief
+
+
+def test_series_of_a_finding_stays_the_same_when_its_incident_begins_to_page():
+    """A new label value would restart the ``for`` time of rules from earlier releases."""
+    timeline, series, can_wait = Timeline(), set(), []
+    for at in (0, 19, 20):
+        timeline.at(at, failing(), queue())
+        exported = [(metric.name, labels) for metric, labels, _ in metrics(timeline.status)]
+        series |= {labels for name, labels in exported if name == "arc_monitor_finding"}
+        can_wait.append("arc_monitor_finding_can_wait" in dict(exported))
+    assert ["page" in labels for labels in series] == [True]
+    assert can_wait == [True, True, False]
