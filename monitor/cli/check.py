@@ -64,7 +64,7 @@ def check(
                 str(error) if contexts or every else f"{missing}. Can't use the kubeconfig either: {error}"
             ) from None
         _print_discovery(wanted, output)
-    warn_with_config(config, kubeconfig=kubeconfig, token_file=token_file)
+    warn_with_config(config, kubeconfig=kubeconfig, github_token_file=token_file)
     import asyncio
 
     from monitor.cli.options import print_data, print_table

@@ -194,7 +194,8 @@ KubeconfigOption = Annotated[
 GitHubTokenOption = Annotated[
     Path | None,
     typer.Option(
-        "--token-file",
+        "--github-token-file",
+        "--token-file",  # its name until 0.4
         readable=False,
         help="File containing a GitHub token, used to read runner groups and queued jobs. Default: your gh login, if"
         " any.",

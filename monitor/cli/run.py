@@ -34,7 +34,9 @@ def run(
     kubeconfig: KubeconfigOption = None,
     token_file: Annotated[
         Path | None,
-        typer.Option("--token-file", readable=False, help="File containing a read-only GitHub token. Default: none."),
+        typer.Option(
+            "--github-token-file", readable=False, help="File containing a read-only GitHub token. Default: none."
+        ),
     ] = None,
     github: Annotated[
         str,
@@ -62,12 +64,14 @@ def run(
 
     if contexts or every:
         refuse_options("the clusters come either from a file or from --context and --all-contexts", config=config)
-        refuse_options("it names the organization for --token-file, which is missing", github=github and not token_file)
+        refuse_options(
+            "it names the organization for --github-token-file, which is missing", github=github and not token_file
+        )
         path = _write_config(select_targets(contexts, kubeconfig, token_file, github, every=every), port)
         serving = serve(load_settings(path), lambda url: print(f"The status page is at {url}", flush=True))
     else:
         why = "without --context or --all-contexts, all settings come from the configuration file"
-        refuse_options(why, kubeconfig=kubeconfig, token_file=token_file, github=github, port=port is not None)
+        refuse_options(why, kubeconfig=kubeconfig, github_token_file=token_file, github=github, port=port is not None)
         serving = serve(load_settings(_find_config(config)))
     if asyncio.run(serving):
         os.execv(sys.executable, sys.orig_argv)  # noqa: S606 - no shell is wanted

@@ -22,7 +22,7 @@ def setup(
         str, typer.Option("--github", metavar="URL", help="Only include scale sets registered at this GitHub URL.")
     ] = "",
     token_file: GitHubTokenOption = None,
-    output: Annotated[Path, typer.Option("--output", help="Directory to write the plan to.")] = Path(
+    output: Annotated[Path, typer.Option("--directory", "--output", help="Directory to write the plan to.")] = Path(
         "arc-monitor-setup"
     ),
     layout: Annotated[

@@ -351,7 +351,7 @@ def report(
     form: Annotated[
         ReportForm,
         typer.Option(
-            "--format", "--output", "-o", help="Report format. html is a single file with charts; json matches the API."
+            "--output", "-o", "--format", help="Report format. html is a single file with charts; json matches the API."
         ),
     ] = ReportForm.MARKDOWN,
     file: Annotated[Path | None, typer.Option("--file", help="Output file. Default: standard output.")] = None,
@@ -385,7 +385,7 @@ def report(
         wanted = select_targets(contexts, kubeconfig, token_file, every=every)
         _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity, price=hourly), file)
         return
-    refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, token_file=token_file)
+    refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, github_token_file=token_file)
     from monitor.cli.status_source import monitored_settings
 
     settings = monitored_settings(config)

@@ -70,7 +70,7 @@ class Wanted:
 
     def command(self, name: str, contexts: Sequence[str] = ()) -> str:
         """Return an ``arc-monitor`` command with the same options, to be pasted; without ``contexts`` for all."""
-        options = {"--kubeconfig": self.kubeconfig, "--token-file": self.token_file}
+        options = {"--kubeconfig": self.kubeconfig, "--github-token-file": self.token_file}
         given = "".join(f" {option} {quoted(value)}" for option, value in options.items() if value)
         chosen = "".join(f" --context {quoted(one)}" for one in contexts) or " --all-contexts"
         return f"arc-monitor {name}{given}{chosen}"
@@ -277,8 +277,8 @@ def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
     scope = {Scope.ENTERPRISE: "manage_runners:enterprise", Scope.REPOSITORY: "repo"}.get(access.url.scope, "admin:org")
     return (
         f"Your gh login can't list the runners of {access.url.url}: {why}. That is optional. To include them, pass"
-        f" --token-file with a token that may read them, or run gh auth login --hostname {access.url.host} --scopes"
-        f" {scope}"
+        f" --github-token-file with a token that may read them, or run gh auth login --hostname {access.url.host}"
+        f" --scopes {scope}"
     )
 
 

@@ -553,11 +553,11 @@ def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) 
         yield from _problem(problem)
     yield from (Line(note) for note in found.notes)
     if found.gh_login and found.github:
-        yield Line("Using your gh login for GitHub. To use another token, pass --token-file FILE.", style=QUIET)
+        yield Line("Using your gh login for GitHub. To use another token, pass --github-token-file FILE.", style=QUIET)
     if not found.github and found.settings and not found.notes:
         yield Line(
             "queued jobs, runner group access, and scale set registration. To include them, run gh auth login or "
-            "pass --token-file FILE. The token needs read access to self-hosted runners.",
+            "pass --github-token-file FILE. The token needs read access to self-hosted runners.",
             lead="Not checked without GitHub access: ",
             lead_style=HEAD,
         )

@@ -181,7 +181,7 @@ async def _client(access: GitHubAccess, wanted: Wanted, clock: Clock, seams: Sea
     if login is None and not wanted.token_file:
         raise Permanent(
             f"reading the jobs of {access.url.url} needs a token. Run gh auth login --hostname {access.url.host}, or"
-            " pass --token-file"
+            " pass --github-token-file"
         )
     return seams.github(access, Timing(), clock, login)
 

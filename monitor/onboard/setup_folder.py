@@ -49,7 +49,7 @@ class PlanFolder:
         except FileNotFoundError:
             self._state = _State()
         except NotADirectoryError:
-            raise Permanent(f"{path} is not a directory; choose another path with --output") from None
+            raise Permanent(f"{path} is not a directory; choose another path with --directory") from None
         except msgspec.DecodeError as error:
             raise Permanent(f"{path / _STATE} is corrupt ({error}); delete it and run setup again") from None
 

@@ -90,7 +90,7 @@ async def write_plan(
         choices,
         progress,
         permissions=permissions,
-        again=f"{again} --output .",
+        again=f"{again} --directory .",
         notes=notes,
         capacity_report=wanted.command("report --since 14d --capacity", () if wanted.every else wanted.contexts),
     )
@@ -124,11 +124,11 @@ def _connection(found: Discovery, wanted: Wanted) -> GitHubAccess:
         urls = listed([each.url.url for each in (access, *others)])
         raise Permanent(
             f"the scale sets are registered at {urls}. Generate a separate plan for each with --github URL and"
-            " --output DIR"
+            " --directory DIR"
         )
     seen = found.github.get(access.name)
     if seen is None:
-        login = f"Run gh auth login --hostname {access.url.host} --scopes admin:org, or pass --token-file"
+        login = f"Run gh auth login --hostname {access.url.host} --scopes admin:org, or pass --github-token-file"
         raise Permanent(found.notes[0] if found.notes else f"setup needs to read your GitHub settings. {login}")
     if seen.signal.answer is not Answer.OK:
         raise Permanent(f"can't read {access.url.url}: {seen.signal.detail}")

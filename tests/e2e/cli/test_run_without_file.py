@@ -35,8 +35,8 @@ def served(tmp_path, monkeypatch):
         ("", Exit.ERROR, "To run without a file, use --all-contexts"),
         ("--context a --config c.yaml", Exit.USAGE, "can't use --config"),
         ("--port 0", Exit.USAGE, "can't use --port"),
-        ("--context a --github https://github.example/acme", Exit.USAGE, "--token-file, which is missing"),
-        ("--context a --token-file t --github http://github.example/acme", Exit.USAGE, "expected an https URL"),
+        ("--context a --github https://github.example/acme", Exit.USAGE, "--github-token-file, which is missing"),
+        ("--context a --github-token-file t --github http://github.example/acme", Exit.USAGE, "expected an https URL"),
     ],
 )
 def test_wrong_options_are_refused(arguments, code, words):
@@ -48,7 +48,7 @@ def test_wrong_options_are_refused(arguments, code, words):
 @pytest.mark.usefixtures("served")
 @pytest.mark.parametrize(
     ("arguments", "words"),
-    [("--all-contexts --token-file token", "add --github URL"), ("--context typo", "has no context typo")],
+    [("--all-contexts --github-token-file token", "add --github URL"), ("--context typo", "has no context typo")],
 )
 def test_unknown_context_or_token_without_its_host_starts_nothing(arguments, words):
     result = arc_monitor("run", *arguments.split())
@@ -58,7 +58,7 @@ def test_unknown_context_or_token_without_its_host_starts_nothing(arguments, wor
 
 @pytest.mark.full
 def test_daemon_without_a_file_names_a_409_that_begins_later(served, tmp_path):
-    token = ("--token-file", "token", "--github", served.world.github.url)
+    token = ("--github-token-file", "token", "--github", served.world.github.url)
     process = Process(("run", "--all-contexts", "--port", "0", *token), tmp_path / "log")
     try:
         poll(lambda: re.search(r"The status page is at http://127.0.0.1:\d+/", process.output()), process.output)

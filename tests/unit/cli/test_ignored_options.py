@@ -18,7 +18,8 @@ JOB = "http://127.0.0.1:1/acme/web/actions/runs/1/job/2"
 URL = "http://127.0.0.1:1"
 
 IGNORED = {
-    "check --kubeconfig k --token-file t": "--kubeconfig and --token-file",
+    "check --kubeconfig k --token-file t": "--kubeconfig and --github-token-file",
+    "check --github-token-file t": "--github-token-file",
     "check --config config.yaml --kubeconfig k": "--kubeconfig",
     "check --context eu --all": "--all",
     "status --token-file t": "--token-file",

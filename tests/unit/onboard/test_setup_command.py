@@ -80,7 +80,7 @@ async def test_plan_names_a_small_standby_and_the_report_that_sizes_it(open_site
     limits = CONFLICT.replace("arc-runner-set: {}}}\n  us", "arc-runner-set: {max_runners: 60}}}\n  us")
     site = await open_site(limits.replace("arc-runner-set: {}", "arc-runner-set: {max_runners: 2}"))
     assert "maxRunners is 2 in us, " in await site.setup()
-    assert "arc-monitor report --since 14d --capacity --token-file" in (site.plan / "PLAN.md").read_text()
+    assert "arc-monitor report --since 14d --capacity --github-token-file" in (site.plan / "PLAN.md").read_text()
 
 
 async def test_second_run_keeps_choices_and_edits(open_site):
@@ -148,7 +148,7 @@ async def test_each_organisation_gets_its_own_plan(open_site):
     with pytest.raises(Permanent, match="Generate a separate plan for each with --github URL"):
         await site.setup()
     assert (await site.setup("--github", "https://github.example/northwind")).startswith("linux: ")
-    assert "--github https://github.example/northwind --output ." in (site.plan / "PLAN.md").read_text()
+    assert "--github https://github.example/northwind --directory ." in (site.plan / "PLAN.md").read_text()
 
 
 @pytest.mark.parametrize(
