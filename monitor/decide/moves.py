@@ -253,7 +253,10 @@ def _own_targets(
 def _can_serve(member: Member, assessment: Assessment) -> bool:
     readiness = assessment.readiness.get(member.name)
     verdict = assessment.member(member.name)
-    return readiness is not None and readiness.ready and verdict.health in ABLE and verdict.seen in ABLE
+    # A failure is remembered for ``clear_after``. But an open member that starts jobs again has shown that it works.
+    started_a_job = (assessment.last_job_at.get(member.name) or 0.0) > verdict.seen_since
+    recovered = verdict.health in ABLE or (started_a_job and assessment.gates.get(member.name) is GateState.OPEN)
+    return readiness is not None and readiness.ready and recovered and verdict.seen in ABLE
 
 
 def _affected(pool: Pool, state: PoolState | None, opens: tuple[GateRef, ...], shuts: tuple[GateRef, ...]) -> bool:
