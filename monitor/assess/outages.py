@@ -80,6 +80,12 @@ def _start_counts_for(view: View, member: MemberView) -> float:
     return member.starts_within
 
 
+def started_unseen(view: View, member: MemberView) -> bool:
+    """Return whether a job has started in a cluster after its API stopped responding, however long ago."""
+    api_down, started_at = member.cluster.memory.api_down, member.group_memory.started_at or 0.0
+    return api_down is not None and not member.spread and started_at > api_down.since + view.fleet.timing.poll
+
+
 def works_unseen(view: View, member: MemberView) -> bool:
     """Return whether a cluster has created a runner and started a job well after its API stopped responding.
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from monitor.assess.evidence import describe
-from monitor.assess.outages import starts_without_api, works_unseen
+from monitor.assess.outages import started_unseen, starts_without_api, works_unseen
 from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import Overflow, Thresholds
@@ -33,6 +33,7 @@ class Outlook:
         rescues: the daemon re-runs its jobs once it is closed.
         unreachable: its cluster's API does not respond.
         works_unseen: GitHub shows that the cluster has created runners and started jobs since then.
+        started_unseen: GitHub shows that a job has started there since then, maybe on a runner from before.
     """
 
     flow: JobFlow
@@ -46,6 +47,7 @@ class Outlook:
     rescues: bool = False
     unreachable: bool = False
     works_unseen: bool = False
+    started_unseen: bool = False
 
 
 class Failover(StrEnum):
@@ -84,7 +86,8 @@ def _stopped(outlook: Outlook) -> bool:
 def _unseen(outlook: Outlook) -> bool:
     flow = outlook.flow
     in_use = (flow.since or 0.0) - (flow.started_at or 0.0) < _HOUR
-    window = outlook.limits.queue_age if in_use and not outlook.works_unseen else _HOUR
+    patience = outlook.limits.queue_age * (2 if outlook.started_unseen else 1)
+    window = patience if in_use and not outlook.works_unseen else _HOUR
     return outlook.blind and not outlook.covered and flow.down_for >= window
 
 
@@ -153,8 +156,8 @@ TABLE: tuple[Row, ...] = (
     Row(_ANY, "its jobs fail, and succeed in another cluster", lambda it: it.failing, failover=Failover.YES),
     Row(
         _DOWN,
-        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour, or if new "
-        "runners have started jobs since the cluster became unreachable)",
+        "for `queue_age` with the queue length unknown (twice as long if a job has started since the cluster became "
+        "unreachable; an hour if that was on a new runner, or if no job ran in the previous hour)",
         _unseen,
         _ON_FAILURE,
         urgency=_PAGE,
@@ -278,6 +281,7 @@ def _outlook(view: View, member: MemberView, others: Sequence[MemberView], *, ou
         rescues=member.pool.policy.rescues,
         unreachable=member.cluster.silent,
         works_unseen=works_unseen(view, member),
+        started_unseen=started_unseen(view, member),
     )
 
 

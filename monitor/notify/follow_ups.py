@@ -15,7 +15,7 @@ SETTLED = 120.0
 
 
 @dataclass(slots=True)
-class _Told:
+class _Reported:
     """What Slack knows of one incident.
 
     Attributes:
@@ -33,7 +33,7 @@ class FollowUps:
     """Remembers what was sent about each incident, until it is closed."""
 
     def __init__(self) -> None:
-        self._told: dict[str, _Told] = {}
+        self._reported: dict[str, _Reported] = {}
 
     def update(self, sent: Sequence[AlertUpdate], active: Collection[Alert], status: Status) -> list[Alert]:
         """Return a notice for each incident whose jobs run, and whose record has changed since its last message.
@@ -48,26 +48,37 @@ class FollowUps:
         for update in sent:
             if update.record and _is_message(update, threads):
                 # A finished switch has no runbook, so the earlier alert remains the source of the links.
-                earlier = None if update.alert.ends else self._told.get(update.record.id)
-                self._told[update.record.id] = _Told(earlier.alert if earlier else update.alert, _facts(update.record))
-        incidents = [one for one in status.records.incidents if one.id in self._told] if self._told else []
-        self._told = {incident.id: self._told[incident.id] for incident in incidents}
+                earlier = None if update.alert.ends else self._reported.get(update.record.id)
+                self._reported[update.record.id] = _Reported(
+                    earlier.alert if earlier else update.alert, _facts(update.record)
+                )
+        incidents = [one for one in status.records.incidents if one.id in self._reported] if self._reported else []
+        self._reported = {incident.id: self._reported[incident.id] for incident in incidents}
         notices = []
         for incident in incidents:
-            told, facts = self._told[incident.id], _facts(incident)
-            # A newer incident has taken over its pools. "Resolved" has to wait until their jobs run.
-            if any(status.records.of(pool).held_up for pool in incident.pools if incident.closed):
+            reported, facts = self._reported[incident.id], _facts(incident)
+            if incident.closed and _is_continued(incident, status):
                 continue
-            if facts != told.newest:
-                told.newest, told.newest_at = facts, status.at
+            if facts != reported.newest:
+                reported.newest, reported.newest_at = facts, status.at
             # Once the cause is gone, the resolution of the last alert gives the totals.
-            ours_to_tell = incident.mitigated or not (incident.jobs_wait or incident.id in alerting)
-            if ours_to_tell and facts != told.facts and (incident.closed or status.at - told.newest_at >= SETTLED):
-                told.facts = facts
-                notices.append(_notice(told.alert, status.at))
-            if incident.closed and (facts == told.facts or incident.id in alerting):
-                del self._told[incident.id]
+            needs_notice = incident.mitigated or not (incident.jobs_wait or incident.id in alerting)
+            if (
+                needs_notice
+                and facts != reported.facts
+                and (incident.closed or status.at - reported.newest_at >= SETTLED)
+            ):
+                reported.facts = facts
+                notices.append(_notice(reported.alert, status.at))
+            if incident.closed and (facts == reported.facts or incident.id in alerting):
+                del self._reported[incident.id]
         return notices
+
+
+def _is_continued(incident: JobIncident, status: Status) -> bool:
+    """Return whether a newer incident has taken over its scale sets. "Resolved" then waits for the end of that one."""
+    newer = (other for other in status.records.incidents if not other.closed and {*other.pools} & {*incident.pools})
+    return any(other.jobs_wait or {*other.clusters} & {*incident.clusters} for other in newer)
 
 
 def _is_message(update: AlertUpdate, open_threads: Collection[Key]) -> bool:

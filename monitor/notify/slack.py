@@ -91,10 +91,10 @@ class Slack:
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
         """Send the updates as the bot; use the webhook if there is no bot or Slack refuses it."""
-        told = {_gist(one) for one in begun.values() if one.record and one.alert.ends}
+        reported = {_gist(one) for one in begun.values() if one.record and one.alert.ends}
         begun = up_to_date(begun, updates)
         known = frozenset(group_of(one.alert.key) for one in begun.values())
-        text = message([one for one in news(updates, begun) if not _repeats(one, told)], self._page_url, known)
+        text = message([one for one in news(updates, begun) if not _repeats(one, reported)], self._page_url, known)
         if self._access.bot is not None:
             try:
                 await self._post_as_bot(self._access.bot, updates, begun, text)
@@ -246,10 +246,10 @@ def _gist(update: AlertUpdate) -> object:
     return incident.id, incident.paged_at, incident.pools, cause, alert.severity, wording.next_step(alert, incident)
 
 
-def _repeats(update: AlertUpdate, told: Collection[object]) -> bool:
+def _repeats(update: AlertUpdate, reported: Collection[object]) -> bool:
     """Return whether an alert would only page again with what the channel already knows of its incident."""
     alert = update.alert
-    return alert.restates and alert.severity is Severity.PAGE and not update.over and _gist(update) in told
+    return alert.restates and alert.severity is Severity.PAGE and not update.over and _gist(update) in reported
 
 
 def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:
@@ -303,7 +303,9 @@ def _incident_paragraph(same: Sequence[AlertUpdate], incident: JobIncident, room
         link = first.alert.annotations.get("incident")
         return f"{_heading(first, incident)}\n{details}" + (f"\n<{escaped(link)}|Incident>" if link else "")
     alike = [one.alert for one in same if _kind(one) == _kind(first)]
-    when = f"{_urgency(first)}. " if first.alert.ends else ""
+    # A further ticket of an incident that pages must not call it "Not urgent".
+    beside_page = incident.is_urgent and first.alert.severity is not Severity.PAGE
+    when = f"{_urgency(first)}. " if first.alert.ends and not beside_page else ""
     return f"{_heading(first, incident)}\n{when}{details}\n{_links(alike, page_url)}".rstrip()
 
 

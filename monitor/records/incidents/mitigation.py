@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import MemberName
 from monitor.model.records import Cause, JobIncident, UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import Fence, SwitchKind
@@ -94,7 +95,10 @@ def awaits_first_job(member: str, status: Status) -> bool:
     Its problem also disappears when the queued jobs are cancelled.
     """
     flow, gate = status.assessment.flows.get(member, UNKNOWN_FLOW), status.assessment.gates.get(member)
-    return flow.untested and status.at - flow.stalled_at < HOUR and gate is not GateState.SHUT
+    pool, cluster = MemberName.parse(member)
+    # The gate is read only at the next poll after a switch has opened it.
+    is_open = gate is not GateState.SHUT or (pool in status.pools and cluster in status.pools[pool].open)
+    return flow.untested and status.at - flow.stalled_at < HOUR and is_open
 
 
 def _repair_step(finding: Finding | None, member: Member) -> str:

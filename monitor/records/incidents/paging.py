@@ -111,9 +111,13 @@ def _overload(status: Status, harm: Harm) -> bool:
     return any(finding.code == ALL_BUSY for finding in _severe_findings(status, harm))
 
 
+_OPERATOR = Row(
+    "operator", "a switch needs your approval, or a switch or re-run has failed", _waits_for_operator, AT_ONCE
+)
+
 TABLE = (
     Row("no-standby", "a cluster has failed, and a pool has no other one", _no_standby, AT_ONCE),
-    Row("operator", "a switch needs your approval, or a switch or re-run has failed", _waits_for_operator, AT_ONCE),
+    _OPERATOR,
     Row("outage", "an outage affects jobs, and arc-monitor can't get them running", _outage, SOON),
     Row("late", "three or more jobs have waited 9 minutes, and not for capacity", _late_jobs, SOON, SEVERAL),
     Row("kept-closed", "a pool is full, and a recovered cluster may not be reopened", _full_beside_closed, SOON),
@@ -132,13 +136,15 @@ def with_urgency(incident: JobIncident, harms: Sequence[Harm], status: Status) -
     if incident.is_paging:
         return incident
     quiet = replace(incident, page_ended=incident.severity is Severity.PAGE, needed_since=None)
-    row = _first_row(status, harms)
+    # A failed switch also pages while it is unknown whether jobs are held up. Its incident must agree with that.
+    failed = incident.jobs_wait and any(automation_failed(status, pool) for pool in incident.open_pools)
+    row = _first_row(status, harms) or (_OPERATOR if failed else None)
     if row is None:
         return quiet
     # All rows share this time, so that a problem which moves from one row to another does not page later.
     since = incident.needed_since or status.at
     # With a confirm_after of 1m instead of 2m, the 20 s of a row become 10 s.
-    scale = min(1.0, *(harm.pool.policy.confirm_after / IF_IT_LASTS for harm in harms))
+    scale = min([1.0, *(harm.pool.policy.confirm_after / IF_IT_LASTS for harm in harms)])
     if status.at - since < row.after * scale:
         return replace(quiet, needed_since=since)
     return replace(quiet, severity=Severity.PAGE, page_ended=False, paged_at=status.at, paged_for=row.name)
@@ -261,7 +267,10 @@ def severity_of(finding: Finding, status: Status) -> Severity:
         return severity
     pools = _pools_of(finding, status)
     in_incident = pools.intersection(pool for incident in records.incidents for pool in incident.open_pools)
-    is_ticket = pools.isdisjoint(records.paging) and any(records.of(pool).held_up for pool in in_incident)
+    # Short of an outage, the incident opens only once the jobs have waited for longer.
+    about_to_open = finding.health is Health.DEGRADED and any(records.of(pool).waiting for pool in pools)
+    jobs_are_seen = about_to_open or any(records.of(pool).held_up for pool in in_incident)
+    is_ticket = jobs_are_seen and pools.isdisjoint(records.paging)
     return Severity.TICKET if is_ticket else severity
 
 

@@ -7,7 +7,7 @@ from support.records.situations import HEALTHY, MEMBER, NOW, Timeline, failing, 
 
 from monitor.model.losses import LossCause, RunnerLoss
 from monitor.model.records import PoolJobs
-from monitor.model.verdict import Trait
+from monitor.model.verdict import GateState, Trait
 
 
 @pytest.mark.parametrize(
@@ -42,3 +42,11 @@ def test_only_a_step_of_a_cold_start_replaces_the_cause_at_once(cold_start, caus
     timeline, status = Timeline(), with_flow(HEALTHY, backlog=backlog)
     timeline.at(0, failing(status, cause="scaling up", traits=Trait.SYMPTOM), queue())
     assert cause in timeline.at(5, failing(status, cause="pulling", traits=Trait.SYMPTOM), queue()).cause.title
+
+
+def test_incident_stays_mitigated_when_its_untested_cluster_has_just_been_reopened():
+    timeline, untested = Timeline(), with_flow(HEALTHY, untested=True, stalled_at=NOW)
+    gate_not_read_yet = replace(untested, assessment=replace(untested.assessment, gates={MEMBER: GateState.SHUT}))
+    timeline.at(0, failing(), queue())
+    timeline.at(5, untested)
+    assert timeline.at(600, gate_not_read_yet).mitigated

@@ -22,6 +22,7 @@ from support.records.situations import (
 from monitor.metrics import samples as metrics
 from monitor.model.job_place import JobState
 from monitor.model.records import JOBS_FAIL
+from monitor.model.service import Service
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Fence, Outcome, Phase, SwitchKind
 from monitor.model.verdict import BlockCode, Health, Reaction, Severity, Subject, SubjectKind
@@ -167,3 +168,16 @@ def test_series_of_a_finding_stays_the_same_when_its_incident_begins_to_page():
         can_wait.append("arc_monitor_finding_can_wait" in dict(exported))
     assert ["page" in labels for labels in series] == [True]
     assert can_wait == [True, True, False]
+
+
+def test_failed_switch_makes_its_incident_page_while_the_queue_is_unknown():
+    timeline = Timeline()
+    timeline.at(0, HEALTHY, queue())
+    assert timeline.at(5, with_flow(abandoned(), service=Service.UNKNOWN)).paged_for == "operator"
+
+
+@pytest.mark.parametrize(("health", "severity"), [(Health.DEGRADED, Severity.TICKET), (Health.FAILED, Severity.PAGE)])
+def test_only_an_outage_pages_before_its_queued_jobs_are_an_incident(health, severity):
+    status = failing(health=health)
+    status = replace(status, records=replace(status.records, jobs={POOL: replace(queue(), held_up=())}))
+    assert severity_of(status.assessment.member(MEMBER).finding, status) is severity

@@ -1,0 +1,37 @@
+"""Later Slack messages about an incident give no good news too early."""
+
+from dataclasses import replace
+
+import pytest
+from support.records.situations import NOW, Timeline, failing, queue
+
+from monitor.model.records import IncidentState
+from monitor.notify.alert import AlertUpdate, as_ticket
+from monitor.notify.collect import alerts_of
+from monitor.notify.follow_ups import FollowUps
+from monitor.notify.slack import message
+
+
+def ticket_after(seconds):
+    """Return a ticket of an outage that pages after 20 s, and the status."""
+    timeline = Timeline()
+    timeline.at(0, failing(), queue())
+    incident = timeline.at(seconds, failing(), queue())
+    [alert] = alerts_of(timeline.status, {}, NOW)
+    return AlertUpdate(replace(as_ticket(alert), incident=incident.id), NOW, record=incident), timeline.status
+
+
+@pytest.mark.parametrize(("seconds", "calm"), [(19, True), (20, False)])
+def test_ticket_is_called_not_urgent_only_until_its_incident_pages(seconds, calm):
+    update, _ = ticket_after(seconds)
+    assert ("Not urgent" in message([update], "")) == calm
+
+
+@pytest.mark.parametrize(("cluster", "resolved"), [("east-1", False), ("west-1", True)])
+def test_incident_is_not_resolved_while_a_newer_one_follows_its_cluster(cluster, resolved):
+    (update, status), follow_ups = ticket_after(19), FollowUps()
+    follow_ups.update([update], [update.alert], status)
+    closed = replace(update.record, state=IncidentState.RESOLVED, open_pools=())
+    newer = replace(closed, id="newer", clusters=(cluster,), cause_remains=True)
+    later = replace(status, records=replace(status.records, incidents=(closed, newer), jobs={}))
+    assert bool(follow_ups.update([], [], later)) == resolved
