@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from support.records.situations import HEALTHY, MEMBER, NOW, Timeline, failing, queue, with_flow
+from support.records.situations import HEALTHY, MEMBER, NOW, Timeline, failing, queue, with_flow, with_verdict
 
 from monitor.model.losses import LossCause, RunnerLoss
 from monitor.model.records import PoolJobs
-from monitor.model.verdict import GateState, Trait
+from monitor.model.verdict import GateState, Health, Subject, SubjectKind, Trait
 
 
 @pytest.mark.parametrize(
@@ -50,3 +50,38 @@ def test_incident_stays_mitigated_when_its_untested_cluster_has_just_been_reopen
     timeline.at(0, failing(), queue())
     timeline.at(5, untested)
     assert timeline.at(600, gate_not_read_yet).mitigated
+
+
+@pytest.mark.parametrize(
+    ("later", "remains"),
+    [
+        pytest.param(failing(), True, id="still failing"),
+        pytest.param(with_verdict(failing(), seen=Health.DEGRADED, seen_since=NOW + 5), True, id="milder"),
+        pytest.param(with_verdict(failing(), seen_since=NOW + 5), False, id="failed after the jobs had started"),
+        pytest.param(with_verdict(HEALTHY, seen=Health.BLIND), False, id="unreadable after the jobs had started"),
+    ],
+)
+def test_cause_remains_only_if_it_was_there_while_jobs_waited(later, remains):
+    timeline = Timeline()
+    timeline.at(0, failing(), queue())
+    assert timeline.at(5, later).cause_remains == remains
+
+
+@pytest.mark.parametrize(("hints", "step"), [(("Add nodes.",), "Add nodes."), ((), "arc-monitor explain east-1")])
+def test_mitigated_incident_advises_on_the_repair(hints, step):
+    timeline = Timeline()
+    timeline.at(0, failing(), queue())
+    assert step in timeline.at(5, failing(hints=hints)).next_step
+
+
+@pytest.mark.parametrize(
+    ("subject", "code"),
+    [
+        (Subject(SubjectKind.CLUSTER, "east-1"), "ControllerDown"),
+        (Subject(SubjectKind.MEMBER, MEMBER), "RunnersPending"),
+    ],
+)
+def test_only_a_failure_of_the_whole_cluster_renames_a_mitigated_incident(subject, code):
+    timeline = Timeline()
+    timeline.at(0, failing(), queue())
+    assert timeline.at(5, failing(code="ControllerDown", subject=subject)).cause.code == code

@@ -25,7 +25,7 @@ from monitor.model.records import JOBS_FAIL
 from monitor.model.service import Service
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Fence, Outcome, Phase, SwitchKind
-from monitor.model.verdict import BlockCode, Health, Reaction, Severity, Subject, SubjectKind
+from monitor.model.verdict import BlockCode, GateState, Health, Reaction, Severity, Subject, SubjectKind
 from monitor.notify.collect import alerts_of, stand_ins
 from monitor.records.incidents.paging import TABLE, severity_of
 from monitor.records.incidents.unaffected import is_unaffected
@@ -181,3 +181,24 @@ def test_only_an_outage_pages_before_its_queued_jobs_are_an_incident(health, sev
     status = failing(health=health)
     status = replace(status, records=replace(status.records, jobs={POOL: replace(queue(), held_up=())}))
     assert severity_of(status.assessment.member(MEMBER).finding, status) is severity
+
+
+@pytest.mark.parametrize(
+    ("seen", "service", "unaffected"),
+    [
+        (Health.BLIND, Service.SERVING, True),
+        (Health.BLIND, Service.IDLE, False),
+        (Health.FAILED, Service.SERVING, False),
+    ],
+)
+def test_unreadable_member_counts_as_working_only_while_jobs_start(seen, service, unaffected):
+    assert is_unaffected(with_flow(with_verdict(HEALTHY, seen=seen), service=service), POOL) == unaffected
+
+
+@pytest.mark.parametrize(("waited", "pages"), [(0.0, False), (300.0, True)])
+def test_outage_beside_a_working_cluster_pages_only_if_jobs_are_delayed(waited, pages):
+    status, other, timeline = with_state(failing(), open=("east-1", "west-1")), f"{POOL}@west-1", Timeline()
+    flows = {**status.assessment.flows, other: HEALTHY.assessment.flows[MEMBER]}
+    status = replace(status, assessment=replace(status.assessment, flows=flows, gates={other: GateState.OPEN}))
+    timeline.at(0, status, queue(1, waited))
+    assert timeline.at(20, status, queue(1, waited)).is_paging == pages
