@@ -1,4 +1,4 @@
-"""In every scenario, ``explain ADDRESS``, ``stranded``, ``status``, ``check`` and the daemon's API agree."""
+"""``explain ADDRESS``, ``stranded``, ``status``, ``check`` and the daemon's API agree about queued jobs."""
 
 from contextlib import suppress
 
@@ -8,7 +8,7 @@ from support.e2e.play import ScenarioRig, happen, run_until
 
 from monitor.cli.job import Sources, find
 from monitor.config.units import parse_duration
-from monitor.demo.scenario import library, named
+from monitor.demo.scenario import named
 from monitor.model.errors import MonitorError
 from monitor.model.urls import JobAddress
 from monitor.model.verdict import Health
@@ -20,11 +20,8 @@ from monitor.status.job_evidence import published_records
 
 pytestmark = pytest.mark.anyio
 
-QUICK = {"D1", "F1", "M1"}
-"""The scenarios that `make test` plays."""
-
-IN_CI = {"K24", "K32"}
-"""Those that CI adds: a job pod that doesn't start, and jobs that only a closed member can run."""
+SCENARIOS = ("D1", "A1", "B1", "C1", "C8", "D3", "D6", "D12", "E1", "F1", "F2", "F6", "J5", "K24", "K32", "K35", "M1")
+"""Outages of each kind, with their switches. ``test_one_diagnosis.py`` compares the causes for the whole catalogue."""
 
 ASKED_AFTER = 7 * 60.0
 """Seconds after the last event of a scenario, if it lasts that long: jobs have then waited for longer than is usual."""
@@ -33,17 +30,11 @@ CAUSES = {"RunnersPending", "ControllerDown", "MaxRunnersZero", "ListenerNotStar
 """Findings that follow from one look at a cluster."""
 
 
-def mark(name):
-    return () if name in QUICK else pytest.mark.full if name in IN_CI else pytest.mark.slow
-
-
 @pytest.mark.sweep
 @pytest.mark.full
-@pytest.mark.parametrize("name", [pytest.param(name, marks=mark(name)) for name in sorted(library())])
+@pytest.mark.parametrize("name", SCENARIOS)
 async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_path):
     scenario = named(name)
-    if scenario.expect.refused:
-        return
     rig = ScenarioRig(tmp_path, fleet=scenario.fleet)
     await rig.run(parse_duration(scenario.settle))
     began, asked = rig.clock.now(), {}

@@ -1,5 +1,6 @@
 """The whole daemon passes every scenario file in simulated time, and the files cover the catalogue."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -29,11 +30,24 @@ QUICK = {"A1", "D1"}
 """The scenarios that `make test` plays: two listeners for one scale set, and a failover."""
 
 
+SLOW = sorted(name for name, path in library().items() if path.parent.name != "catalogue")
+
+
+def tenth(commit: str) -> list[str]:
+    """Return the slow scenarios that `.ci/run` plays for a commit; none without one."""
+    return SLOW[int(commit, 16) % 10 :: 10] if commit else []
+
+
 def marks(name: str):
-    """`.ci/run` plays the catalogue, and `make test-slow` all other folders."""
+    """`.ci/run` plays the catalogue and a tenth of the other folders, and `make test-slow` all of those."""
     if name in QUICK:
         return ()
-    return pytest.mark.full if library()[name].parent.name == "catalogue" else pytest.mark.slow
+    is_slow = name in SLOW and name not in tenth(os.environ.get("ARC_MONITOR_COMMIT", ""))
+    return pytest.mark.slow if is_slow else pytest.mark.full
+
+
+def test_ten_commits_can_play_each_slow_scenario_once() -> None:
+    assert sorted(name for digit in range(10) for name in tenth(f"f{digit}")) == SLOW
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=marks(name)) for name in sorted(library())])
