@@ -1,5 +1,6 @@
 """Upgrade from each released commit and roll back to it, with an open overflow, an owed re-run and a job log."""
 
+import csv
 import json
 import subprocess
 from contextlib import ExitStack
@@ -11,9 +12,10 @@ from support.redaction.management import NAMESPACE, management
 
 pytestmark = pytest.mark.slow
 
-RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92", "a0b66d5a")
-WITH_OVERFLOW = {"ed678c92", "a0b66d5a"}
-WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a"}
+RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa")
+WITH_OVERFLOW = {"ed678c92", "a0b66d5a", "fe1377fa"}
+WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa"}
+WITH_JOB_LOG = {"fe1377fa"}
 
 
 class Installation:
@@ -48,8 +50,10 @@ class Installation:
         return {switch["id"] for switch in self.document()["switches"]}
 
     def logged_jobs(self):
-        """Return the runners of the jobs in the stored job log."""
-        return {job["runner"] for job in self.site.get("/api/v1/jobs?limit=1000").json()["jobs"]}
+        """Return the runners of the jobs in the stored job log. The daemon writes it when it stops."""
+        listed = self.run("history", "--jobs", "--limit", "10000", "-o", "csv")
+        assert listed.code == 0, listed
+        return {row["runner"] for row in csv.DictReader(listed.out.splitlines())}
 
     def cancelled_runs(self):
         """Return the runs whose newest attempt was cancelled."""
@@ -107,6 +111,7 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
         installation.have_an_outage(rescue=commit in WITH_RESCUE, overflow=commit in WITH_OVERFLOW)
         switches, open_before = installation.switches(), installation.served.serving()
         installation.stop()
+    jobs = installation.logged_jobs() if commit in WITH_JOB_LOG else set()
     installation.start(ROOT)
     installation.site.later()
     assert installation.switches() >= switches
@@ -115,23 +120,29 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
     if commit in WITH_OVERFLOW:
         installation.ask("switchover", "linux", "--end-overflow")
     assert installation.served.serving() == {AWAY}
-    poll(installation.logged_jobs, installation.site.diagnostics)  # the log begins in a store that had none
     installation.stop()
+    assert installation.logged_jobs() > jobs
+    if "kubernetes" not in installation.site.document.get("store", {}):
+        replayed = installation.run("replay", "-o", "json")  # includes the cycles that the release recorded
+        assert (replayed.code, replayed.err) == (0, ""), replayed
 
 
 def test_rollback_keeps_the_gates_and_the_next_upgrade_finishes_the_rerun(release, installation):
-    _, checkout = release
+    commit, checkout = release
     installation.start(ROOT)
     with installation.served.rule("POST .*rerun", 502):
         installation.have_an_outage(rescue=True, overflow=True)
         switches = installation.switches()
-        jobs = poll(installation.logged_jobs, installation.site.diagnostics)
         installation.stop()
+    jobs = installation.logged_jobs()
+    assert jobs
     installation.start(checkout)
     began = installation.document()["at"]
     poll(lambda: installation.document()["at"] > began + 5)
     assert installation.switches() >= switches
     assert installation.served.serving() == {HOME, AWAY}
+    if commit in WITH_JOB_LOG:
+        assert installation.logged_jobs() >= jobs
     history = installation.run("history", "-o", "json")
     assert json.loads(history.out), history
     installation.stop()
