@@ -17,6 +17,9 @@ WITH_OVERFLOW = {"ed678c92", "a0b66d5a", "fe1377fa"}
 WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa"}
 WITH_JOB_LOG = {"fe1377fa"}
 
+SOON = {"Retry-After": "10"}
+"""Without it, each test would wait 90 seconds for the next attempt."""
+
 
 class Installation:
     """One configuration and store, on which different versions run one after the other."""
@@ -107,7 +110,7 @@ def installation(request, tmp_path):
 def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installation):
     commit, checkout = release
     installation.start(checkout)
-    with installation.served.rule("POST .*rerun", 502):
+    with installation.served.rule("POST .*rerun", 503, headers=SOON):
         installation.have_an_outage(rescue=commit in WITH_RESCUE, overflow=commit in WITH_OVERFLOW)
         switches, open_before = installation.switches(), installation.served.serving()
         installation.stop()
@@ -130,7 +133,7 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
 def test_rollback_keeps_the_gates_and_the_next_upgrade_finishes_the_rerun(release, installation):
     commit, checkout = release
     installation.start(ROOT)
-    with installation.served.rule("POST .*rerun", 502):
+    with installation.served.rule("POST .*rerun", 503, headers=SOON):
         installation.have_an_outage(rescue=True, overflow=True)
         switches = installation.switches()
         installation.stop()
