@@ -85,7 +85,7 @@ def _waits_for_operator(status: Status, harm: Harm) -> bool:
 
 def _outage(status: Status, harm: Harm) -> bool:
     unhandled = any(not _is_handled(finding, status) for finding in _outages(status, harm))
-    return unhandled and not is_unaffected(status, harm.pool.name, harm.jobs)
+    return unhandled and not is_unaffected(status, harm.pool.name)
 
 
 def _late_jobs(status: Status, harm: Harm) -> int:
@@ -217,7 +217,7 @@ def _will_start(decision: Decision, status: Status, *, unconfirmed: bool) -> boo
 
 def _needed_decision(status: Status, harm: Harm) -> Decision | None:
     """Return a pool's decision, unless another cluster starts its jobs on time."""
-    return None if is_unaffected(status, harm.pool.name, harm.jobs) else status.decisions.get(harm.pool.name)
+    return None if is_unaffected(status, harm.pool.name) else status.decisions.get(harm.pool.name)
 
 
 def _switch_is_blocked(status: Status, harm: Harm) -> bool:

@@ -92,6 +92,8 @@ class IncidentTracker:
 
     def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: CycleSamples) -> list[HistoryEntry]:
         """Add one cycle, and return the history entries for what began, changed and ended."""
+        # The paging table must see the same jobs as the alerts, which are built from the finished records.
+        status = replace(status, records=replace(status.records, jobs=jobs))
         before, pools = dict(self._current), status.fleet.pools
         inside = {name: incident.id for incident in self._current.values() for name in incident.open_pools}
         harms = {name: harm_of(status, pool, jobs[name]) for name, pool in pools.items() if jobs[name].held_up}

@@ -4,7 +4,7 @@ from monitor.decide.overflow import RUNNING_JOBS
 from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.member_name import member_name
-from monitor.model.records import DELAYED_AFTER, JOBS_FAIL, PoolJobs
+from monitor.model.records import DELAYED_AFTER, JOBS_FAIL
 from monitor.model.service import Service
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Outcome
@@ -12,15 +12,9 @@ from monitor.model.text import HOUR
 from monitor.model.verdict import GateState, Health
 
 
-def is_unaffected(status: Status, pool: str, jobs: PoolJobs | None = None) -> bool:
-    """Return whether an open member of a pool works, and no job is delayed or fails.
-
-    Args:
-        status: of this cycle.
-        pool: name of the pool.
-        jobs: the pool's record, for a ``status`` that does not have it yet.
-    """
-    jobs, assessment, state = jobs or status.records.of(pool), status.assessment, status.pools.get(pool)
+def is_unaffected(status: Status, pool: str) -> bool:
+    """Return whether an open member of a pool works, and no job is delayed or fails."""
+    jobs, assessment, state = status.records.of(pool), status.assessment, status.pools.get(pool)
     if state is None or pool not in status.fleet.pools or jobs.older_than(DELAYED_AFTER, status.at):
         return False
     # A page lasts as long as its incident, and does not end whenever the last delayed job starts.
@@ -52,7 +46,9 @@ def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
     if end.outcome is not Outcome.INCOMPLETE or state is None or pool not in status.fleet.pools:
         return False
     targets = [member_name(pool, cluster) for cluster in state.open]
-    if any((status.assessment.last_job_at.get(name) or 0.0) > end.at for name in targets):
+    started = {name: status.assessment.last_job_at.get(name) or 0.0 for name in targets}
+    # A switch of several pools stays unverified if just one of them gets no job.
+    if any(at > end.at or (at > end.at - end.took and _starts_jobs(status, name)) for name, at in started.items()):
         return True
     # A target that jobs can't reach looks idle too. Only GitHub's queue shows the difference.
     github = status.snapshot.github.get(status.fleet.pools[pool].connection)
