@@ -288,7 +288,8 @@ alertmanager:
   # External URL of the Grafana instance that hosts the dashboards, used for links in alerts and in
   # the Helm chart's rules.
   #grafana_url: https://grafana.example
-  # Push a single ArcMonitorIncident alert per incident instead of one alert per problem.
+  # Push a single ArcMonitorIncident alert per incident instead of one alert per problem. Set it to
+  # true with the example routing, so that each incident is one page.
   #incidents: false
 
 # Additional receivers, for installations without Alertmanager. They use the labels and links from

@@ -266,7 +266,7 @@ def _not_busy(reading: _Reading, idle_since: float | None) -> PipelineGap | None
     assigned = reading.unserved or reached_limit(member)
     if idle and assigned and not member.listener_down and (late_since := reading.late_since) is not None:
         return _gap_of(reading, Step.BUSY, idle, max(idle[0].since, late_since))
-    # If GitHub lists no job, its count may only be too high, which delays nobody (``RunnersIdle``).
+    # If GitHub lists no job, its count may only be too high, which delays no job (``RunnersIdle``).
     may_be_queued = member.queue is None or reading.at - (member.queue.oldest_at or reading.at) >= patience
     lasting = reading.view.memory.pipelines.get(member.name, NO_PIPELINE).gap is Step.BUSY
     if idle_since is not None and (lasting or (may_be_queued and reading.at - idle_since >= patience)):

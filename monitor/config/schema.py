@@ -836,7 +836,8 @@ class AlertmanagerSection(Section):
     )
     incidents: bool = Field(
         default=False,
-        description="Push a single ArcMonitorIncident alert per incident instead of one alert per problem.",
+        description="Push a single ArcMonitorIncident alert per incident instead of one alert per problem."
+        " Set it to true with the example routing, so that each incident is one page.",
     )
 
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 MOST_DISCOVERED = 500
-"""Most pools that discovery adds. Whoever may create scale sets must not be able to exhaust the daemon's memory."""
+"""Most pools that discovery adds. A user who creates scale sets must not be able to exhaust the daemon's memory."""
 
 
 @dataclass(frozen=True, slots=True)

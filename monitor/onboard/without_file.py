@@ -100,7 +100,7 @@ async def _connection(found: Discovery, wanted: Wanted, clock: Clock, seams: Sea
 
 
 def _only_url_on_github_com(urls: list[str]) -> str:
-    """Return the URL for a token that came without one. Whoever can create a scale set must not choose its host."""
+    """Return the URL for a token that came without one. A scale set's author must not choose its host."""
     if len(urls) == 1 and urls[0].startswith("https://github.com/"):
         return urls[0]
     in_use = f" The scale sets use {listed(urls)}" if urls else ""

@@ -47,7 +47,7 @@ def with_check(answer: CapacityDoc, rows: Sequence[JobRow], replays: Replays, pa
     replayed = waiting_of(replayed_waits, question.within)
 
     def close(real: float, predicted: float) -> bool:
-        # Times have whole seconds, so a mean of 1 s and one of 2 s can't be told apart.
+        # Times have whole seconds, so a mean of 1 s and one of 2 s can't be distinguished.
         return abs(predicted - real) <= max(TOLERANCE * real, min(_NEGLIGIBLE, question.within / 20), 1.0)
 
     # A close mean alone may be luck.

@@ -77,7 +77,7 @@ def daemon(guide, monkeypatch):
 def test_readme(guide, fleet, monkeypatch):
     exits = NO_FAILED_CHECK | {"arc-monitor explain": {Exit.UNHEALTHY}}
     guide.names = {JOB: misspelled_job(fleet)}
-    explained, checked, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
+    checked, explained, usage, capacity, *_ = guide.run(until="arc-monitor run", exits=exits).values()
     with daemon(guide, monkeypatch):
         pass
     assert "linx" in explained

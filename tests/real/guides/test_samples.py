@@ -18,7 +18,7 @@ pytestmark = pytest.mark.anyio
 
 def assert_shown(command, printed):
     """Compare the output with the guide's sample, in which ``...`` stands for omitted text. Spacing is ignored."""
-    [step] = select("docs/getting-started.md", starts=command)
+    [step] = select("README.md", starts=command) + select("docs/getting-started.md", starts=command)
     pattern = ".*".join(re.escape(part.strip()) for part in " ".join(step.output.split()).split("..."))
     assert re.fullmatch(pattern, " ".join(printed.split())), printed
 
