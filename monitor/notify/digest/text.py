@@ -13,6 +13,7 @@ from monitor.model.records import JobIncident
 from monitor.model.text import HOUR, count, inline, name_list, span
 from monitor.notify.digest.queue import Ticket
 from monitor.notify.slack_text import LONGEST, escaped, fitted, size
+from monitor.records.incidents.causes import ALL_BUSY, COLD_START
 from monitor.records.samples.objective import WHOLE
 from monitor.records.schema import PoolReviewDoc, ReviewDoc
 
@@ -56,7 +57,7 @@ def digest_text(
     by_code: dict[str, list[Ticket]] = defaultdict(list)
     for ticket in tickets:
         by_code[ticket.code].append(ticket)
-    items = list(_losses(day, by_code.get(RUNNERS_LOST.code, []), page_url))
+    items = list(_losses(day, page_url))
     if items:
         by_code.pop(RUNNERS_LOST.code, None)  # the report has counted these jobs
     codes = dict.fromkeys([*by_code, *(incident.cause.code for incident in incidents)])
@@ -104,8 +105,8 @@ def _missed_objectives(day: ReviewDoc) -> Iterator[str]:
         yield _line(f"It was also missed by {name_list([pool.name for pool in others])}.")
 
 
-def _losses(day: ReviewDoc, tickets: Sequence[Ticket], page_url: str) -> Iterator[_Item]:
-    runbook = tickets[0].link if tickets else page_url and f"{page_url}/docs/runbooks/{RUNNERS_LOST.runbook}.md"
+def _losses(day: ReviewDoc, page_url: str) -> Iterator[_Item]:
+    runbook = page_url and f"{page_url}/docs/runbooks/{RUNNERS_LOST.runbook}.md"
     for cause in LossCause:
         by_pool = Counter({pool.name: pool.runners_lost[cause] for pool in day.pools if cause in pool.runners_lost})
         if jobs := by_pool.total():
@@ -122,10 +123,13 @@ def _cause(tickets: Sequence[Ticket], incidents: Sequence[JobIncident], page_url
     first = min(tickets, key=lambda ticket: ticket.ended, default=None)
     subjects = [ticket.subject for ticket in tickets]
     if first and not incidents:
-        return _Item(0, lasts, f"{first.title}{_where(subjects)}. {state}", first.step, first.link)
+        step = f"To investigate, run: {first.step}" if first.step.startswith("`") else first.step
+        # Without the page's address, a runbook's link leads to localhost.
+        return _Item(0, lasts, f"{first.title}{_where(subjects)}. {state}", step, page_url and first.link)
     worst = max(incidents, key=lambda incident: incident.impact.job_seconds)
     delayed = sum(incident.impact.delayed for incident in incidents)
-    failed = sum(incident.impact.lost or 0 for incident in incidents)
+    # Jobs that lost their runner have an item of their own, with their own cause.
+    failed = sum(max(0, (incident.impact.lost or 0) - sum(incident.impact.runners_lost)) for incident in incidents)
     longest = max(incident.impact.longest_wait for incident in incidents)
     named = {MemberName.parse(subject).pool for subject in subjects}
     subjects += [pool for incident in incidents for pool in incident.pools if pool not in named]
@@ -136,11 +140,17 @@ def _cause(tickets: Sequence[Ticket], incidents: Sequence[JobIncident], page_url
         f"It happened {len(incidents)} times." if len(incidents) > 1 else "",
         state,
     ]
-    # A command that inspects the cluster shows nothing once the problem is gone.
-    step = worst.next_step or f"See what happened: `arc-monitor report {worst.id}`"
-    runbook = first.link if first else ""
-    link = f"{page_url}/incidents/{worst.id}" if page_url else runbook
+    step, link = worst.next_step or _step_afterwards(worst), page_url and f"{page_url}/incidents/{worst.id}"
     return _Item(delayed + failed, lasts, " ".join(filter(None, sentences)), step, link)
+
+
+def _step_afterwards(incident: JobIncident) -> str:
+    """Return what to do about an incident that has ended. A command that inspects the cluster would show nothing."""
+    if incident.cause.code == ALL_BUSY:
+        return "Raise maxRunners. To find the value: `arc-monitor report --capacity`"
+    if incident.cause.detail == COLD_START:
+        return "Keep some runners warm with minRunners. To find the value: `arc-monitor report --capacity`"
+    return f"See what happened: `arc-monitor report {incident.id}`"
 
 
 def _where(subjects: Iterable[str]) -> str:

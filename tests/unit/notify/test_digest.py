@@ -42,8 +42,8 @@ class Channel:
         self.parts, self.posted, self.writes, self.slack_down = {}, [], 0, False
         self.digest = self.replica()
 
-    def replica(self):
-        return Digest(parse_time_of_day("09:00 UTC"), self, self, "https://monitor.example")
+    def replica(self, page_url="https://monitor.example"):
+        return Digest(parse_time_of_day("09:00 UTC"), self, self, page_url)
 
     async def archived(self, key):
         return self.parts.get(key)
@@ -165,6 +165,33 @@ async def test_digest_has_the_missed_objective_and_then_the_worst_cause_first():
         "• RunnersIdle: linux. Still open.",
     ]
     assert tomorrow[1:] == ["• 1 job lost its runner because nodes were drained (linux)."]
+
+
+@pytest.mark.parametrize(
+    ("cause", "step"),
+    [
+        (Cause("AllBusy"), "Raise maxRunners"),
+        (Cause("RunnersPending", detail="cold start"), "minRunners"),
+        (Cause("ControllerDown"), "See what happened"),
+    ],
+)
+async def test_ended_incident_has_a_step_and_leaves_lost_runners_to_their_own_item(cause, step):
+    channel, [incident] = Channel(), with_waiting_jobs().incidents
+    impact = replace(incident.impact, lost=9, runners_lost=(0, 0, 7))
+    ended = replace(incident, state=IncidentState.RESOLVED, cause=cause, next_step="", impact=impact)
+    await channel.cycle(TUESDAY)
+    await channel.cycle(DUE + 10 * MINUTE, records=Records(incidents=(ended,)))
+    assert step in channel.posted[0]
+    assert "At least 2 jobs failed" in channel.posted[0]
+
+
+async def test_digest_has_no_links_without_the_address_of_the_page():
+    channel = Channel()
+    channel.digest = channel.replica(page_url="")
+    await channel.cycle(TUESDAY, ticket(), ticket(code="RunnersLost"), ticket(code="RunnersPending"))
+    await channel.ran(TUESDAY, lost=(3,))
+    await channel.cycle(DUE + 10 * MINUTE, records=with_waiting_jobs())
+    assert "http" not in channel.posted[0]
 
 
 async def test_muted_losses_are_no_reason_for_a_digest():
