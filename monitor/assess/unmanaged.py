@@ -4,10 +4,10 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from monitor.assess.matching import NOTHING_READ, GitHubIndex, belongs, group_of
+from monitor.assess.service import usual_wait
 from monitor.assess.view import ClusterView, View
 from monitor.model.fleet import GateStrategy, Member
 from monitor.model.kubernetes import ScaleSet, owners_of
-from monitor.model.service import KEEPS_UP
 from monitor.model.verdict import Health, Subject, SubjectKind, UnmanagedScaleSet, Verdict
 
 Group = tuple[str, str]
@@ -78,7 +78,7 @@ def _installed(view: View, verdicts: Mapping[Subject, Verdict], gates: Mapping[G
     for name, cluster in view.clusters.items():
         verdict = verdicts.get(Subject(SubjectKind.CLUSTER, name))
         cluster_works = verdict is not None and verdict.seen in {Health.HEALTHY, Health.DEGRADED}
-        stuck = _stuck_scale_sets(cluster) - _keeping_up(view, name)
+        stuck = _stuck_scale_sets(cluster) - _just_starting(view, cluster)
         for scale_set in (holder.scale_set for holder in cluster.memory.inventory):
             title = scale_set.scale_set_name
             healthy = cluster_works and (scale_set.namespace, scale_set.name) not in stuck
@@ -99,12 +99,14 @@ def _gates_of(
     return [group for group in same_name if belongs(scale_set.config_url, gates[group].gate)]
 
 
-def _keeping_up(view: View, cluster: str) -> set[tuple[str, str]]:
-    """Return the discovered scale sets whose jobs start in the usual time, so that a pending runner means nothing."""
+def _just_starting(view: View, cluster: ClusterView) -> set[tuple[str, str]]:
+    """Return the scale sets in which no runner has waited for longer than usual, so that a pending one is normal."""
+    censuses = cluster.observation.runner_census if cluster.observation else None
+    usual_since = cluster.at - usual_wait(view.thresholds)
     return {
-        (member.scale_set.namespace, member.scale_set.name)
-        for member in view.by_cluster.get(cluster, ())
-        if member.pool.discovered and member.scale_set and view.service[member.name] in KEEPS_UP
+        (census.namespace, census.scale_set)
+        for census in censuses or ()
+        if not census.vanished and all(runner.since > usual_since for runner in census.waiting)
     }
 
 

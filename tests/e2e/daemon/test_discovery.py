@@ -156,8 +156,9 @@ async def test_discovered_pool_in_the_same_runner_group_holds_no_switch_back(tmp
         assert not rig.codes() & {"GateNotAsDesired", "BothOpen"}
 
 
-async def test_healthy_discovered_pool_is_not_cut_off_by_a_failover(tmp_path):
-    rig = TwoRegions(tmp_path, changes=ON, interval=40)
+@pytest.mark.parametrize("changes", [ON, {}], ids=["discovered", "not monitored"])
+async def test_healthy_scale_set_outside_the_file_is_not_cut_off_by_a_failover(tmp_path, changes):
+    rig = TwoRegions(tmp_path, changes=changes, interval=40)
     install(rig, "arm64")
     await rig.run(SETTLED)
     rig.world.faults.during("runners_pending", 0, 30 * MINUTE, cluster=HOME, scale_set="linux")
