@@ -153,8 +153,8 @@ def reruns(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterator[
 
 
 def ordered(found: Iterable[Milestone]) -> list[Milestone]:
-    """Return the milestones by time, each text once."""
-    return sorted(dict.fromkeys(found), key=lambda one: one.at)
+    """Return the milestones by time, each text once. An incident ends after the repair of the same cycle."""
+    return sorted(dict.fromkeys(found), key=lambda one: (one.at, one.stage is Stage.END))
 
 
 def move(switch: Intent) -> str:
