@@ -58,6 +58,13 @@ class Installation:
         assert listed.code == 0, listed
         return {row["runner"] for row in csv.DictReader(listed.out.splitlines())}
 
+    def let_jobs_end(self, number):
+        def ended():
+            return self.served.do(lambda world: {job.id for job in world.jobs.all() if job.conclusion == "success"})
+
+        before = ended()
+        poll(lambda: len(ended() - before) >= number, self.site.diagnostics)
+
     def cancelled_runs(self):
         """Return the runs whose newest attempt was cancelled."""
 
@@ -123,6 +130,7 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
     if commit in WITH_OVERFLOW:
         installation.ask("switchover", "linux", "--end-overflow")
     assert installation.served.serving() == {AWAY}
+    installation.let_jobs_end(10)
     installation.stop()
     assert installation.logged_jobs() > jobs
     if "kubernetes" not in installation.site.document.get("store", {}):

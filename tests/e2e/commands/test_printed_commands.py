@@ -41,6 +41,7 @@ SILENT = {
     ("FencedMemberServing", "audit-log"): "the simulated GitHub has no audit log, nor has every real organisation one",
     ("FencedMemberServing", "switchover --back"): "the fault still stands, which the refusal says",
     ("ScaleSetOutdated", "grep -i deprecated"): "no runner was called too old, which the sentences after it speak of",
+    ("Unexplained", "-c runner --tail"): "simulated runners write no log; tests/e2e/diagnosis gives them one",
 }
 """Commands that may show nothing, and why."""
 

@@ -106,7 +106,7 @@ async def test_fence_that_never_reopens_is_found_harmful(tmp_path, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.anyio
 async def test_gain_of_one_pool_does_not_pay_for_the_loss_of_another(tmp_path, monkeypatch):
-    monkeypatch.setattr(PoolLoad, "depends_on", lambda *_: False)
+    monkeypatch.setattr(PoolLoad, "_lacks_room_without", lambda *_: False)
     found = await compare(named("J1a"), tmp_path)
     assert [text.partition(" waited")[0] for text in found.harm] == ["gpu: jobs"]
 

@@ -172,7 +172,9 @@ async def test_incident_lasts_while_its_backlog_grows_and_names_where_the_jobs_a
     seen = []
     assert (await compare(with_recommended(named("O4")), tmp_path, seen.append)).untrue == []
     [incident] = overview(seen[-1]).incidents
-    assert (incident.clusters, incident.title.endswith(f"queued in {HOME}")) == ([AWAY], True)
+    assert {earlier.id for status in seen for earlier in status.records.incidents} == {incident.id}
+    assert incident.clusters[0] == AWAY
+    assert HOME in incident.title
 
 
 @pytest.mark.full

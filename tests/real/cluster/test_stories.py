@@ -259,6 +259,7 @@ def wait_until(
         raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
 
 
+@pytest.mark.slow
 def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
     here: Installed, tmp_path: Path
 ) -> None:

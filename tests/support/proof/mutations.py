@@ -179,8 +179,8 @@ def remembers(patch: pytest.MonkeyPatch) -> None:
         begin(self, *args, **more)
         self._memory = kept.get("memory", self._memory)
 
-    async def runs(self: Cycle) -> Any:
-        status = await run(self)
+    async def runs(self: Cycle, *args: Any) -> Any:
+        status = await run(self, *args)
         kept["memory"] = self._memory
         return status
 

@@ -24,6 +24,12 @@ def _asks(status: Status) -> object:
     return all(decision.remedy for decision in status.decisions.values())
 
 
+async def _until_paged(rig: Rig) -> Status:
+    """Run until the operator opens the page, which is after the pager has rung."""
+    await rig.run(HOUR, _asks)
+    return await rig.run(180.0, lambda status: status.records.paging)
+
+
 def _settles(status: Status) -> bool:
     """Whether GitHub counts as healthy again, and members do not yet, though nothing is wrong with them."""
     healthy = status.assessment.github("acme").health is Health.HEALTHY
@@ -40,14 +46,14 @@ async def paused(folder: Path) -> tuple[Rig, Status]:
     now = rig.clock.now()
     await rig.store.save_pause(Pause("", "kim", "upgrade", now, now + 4 * HOUR))
     rig.world.faults.start("region_dark", cluster=HOME)
-    return rig, await rig.run(HOUR, _asks)
+    return rig, await _until_paged(rig)
 
 
 async def observed(folder: Path) -> tuple[Rig, Status]:
     """A region starts no runners, and the pools' mode is ``observe``."""
     rig = await _settled(folder, "observe")
     rig.world.faults.start("runners_pending", cluster=HOME)
-    return rig, await rig.run(HOUR, _asks)
+    return rig, await _until_paged(rig)
 
 
 async def second_region(folder: Path) -> tuple[Rig, Status]:
@@ -58,7 +64,7 @@ async def second_region(folder: Path) -> tuple[Rig, Status]:
     rig.world.faults.clear("runners_pending", cluster=HOME)
     await rig.run(1.2 * HOUR)
     rig.world.faults.start("runners_pending", cluster=AWAY)
-    return rig, await rig.run(HOUR, _asks)
+    return rig, await _until_paged(rig)
 
 
 async def both_regions(folder: Path) -> tuple[Rig, Status]:
