@@ -15,7 +15,14 @@ from monitor.onboard.check.results import Area, Facts, Row
 
 _ABOUT_SOME_JOBS = frozenset({LABEL_NOT_REGISTERED.code, JOBS_PINNED.code, JOBS_UNROUTABLE.code})
 _HAVE_OWN_ROW = frozenset(
-    {"OneClusterTwice", "DuplicateScaleSet", "SharedScaleSetId", "ScaleSetMissing", "RunnerGroupMissing"}
+    {
+        "ControllerDown",
+        "OneClusterTwice",
+        "DuplicateScaleSet",
+        "SharedScaleSetId",
+        "ScaleSetMissing",
+        "RunnerGroupMissing",
+    }
 )
 """Findings that the checks of the setup report. They get a second row only to say that jobs are affected."""
 
