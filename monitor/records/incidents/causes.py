@@ -157,7 +157,7 @@ def _cause(status: Status, pool: Pool, members: Iterable[Member], jobs: PoolJobs
     assessment, verdicts = status.assessment, verdicts_of(status, pool, members)
     findings = (finding for verdict in verdicts for finding in verdict.findings)
     own = main_cause(finding for finding in findings if not _may_be_restart(finding, jobs, status))
-    if own is None or own.code in SYMPTOMS:
+    if own is None or own.code == ALL_BUSY:
         # The failure of a closed member has no impact on new jobs, but it explains those that are stranded there.
         holders = (assessment.member(name) for name in sorted({job.member for job in jobs.stranded}))
         own = next((verdict.finding for verdict in holders if verdict.seen is Health.FAILED), None) or own

@@ -48,7 +48,8 @@ def only_lacked_jobs(status: Status, pool: str, end: SwitchEnd) -> bool:
     targets = [member_name(pool, cluster) for cluster in state.open]
     started = {name: status.assessment.last_job_at.get(name) or 0.0 for name in targets}
     # A switch of several pools stays unverified if just one of them gets no job.
-    if any(at > end.at or (at > end.at - end.took and _starts_jobs(status, name)) for name, at in started.items()):
+    since = end.at - end.took if len(end.pools) > 1 else end.at
+    if any(at > end.at or (at > since and _starts_jobs(status, name)) for name, at in started.items()):
         return True
     # A target that jobs can't reach looks idle too. Only GitHub's queue shows the difference.
     github = status.snapshot.github.get(status.fleet.pools[pool].connection)

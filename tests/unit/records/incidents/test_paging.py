@@ -206,7 +206,7 @@ def test_outage_beside_a_working_cluster_pages_only_if_jobs_are_delayed(waited, 
 
 @pytest.mark.parametrize(("started_ago", "pages"), [(899.0, False), (900.0, True)])
 def test_unverified_failover_beside_a_delayed_job_pages_unless_its_target_starts_jobs(started_ago, pages):
-    end, timeline = SwitchEnd("s-1", SwitchKind.FAILOVER, Outcome.INCOMPLETE, (POOL,), NOW, 900.0), Timeline()
+    end, timeline = SwitchEnd("s-1", SwitchKind.FAILOVER, Outcome.INCOMPLETE, (POOL, "gpu"), NOW, 900.0), Timeline()
     assessment = replace(HEALTHY.assessment, last_job_at={MEMBER: NOW - started_ago})
     timeline.at(0, replace(HEALTHY, assessment=assessment, ends=SwitchTotals((end,), {POOL: end})), queue())
     assert urgent_channels(timeline.status) == ({"incident", "alerts", "metrics", "headline"} if pages else set())
