@@ -397,6 +397,8 @@ def test_explain_exit_status_shows_drift(alone: tuple[Site, Here], site: Site, p
         (pool,) = (one for one in shown["pools"] if one["name"] == "linux")
         for judged in (pool, *pool["members"]):
             judged["verdict"]["health"] = "healthy"
+        for row in (*pool["members"], *shown["overview"]["pools"]):
+            row["state"] = "serving"
 
     republish(here.store, change)
     result = run("explain", "linux")
@@ -478,6 +480,7 @@ def _copy(source: Path, target: Path) -> None:
     writing.close()
 
 
+@pytest.mark.full
 def test_demo_does_not_mistake_another_daemon_for_its_own(site: Site, here: Here) -> None:
     port = site.url.rpartition(":")[2]
     result = here("demo", "--port", port)

@@ -39,6 +39,7 @@ def served(tmp_path, monkeypatch):
         ("--context a --github-token-file t --github http://github.example/acme", Exit.USAGE, "expected an https URL"),
     ],
 )
+@pytest.mark.full
 def test_wrong_options_are_refused(arguments, code, words):
     result = arc_monitor("run", *arguments.split())
     assert (result.code, words in result.err) == (code, True), result.err

@@ -98,6 +98,7 @@ def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], m
         ((), "specify what to explain"),
     ],
 )
+@pytest.mark.full
 def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ...], line: str) -> None:
     result = here("explain", *arguments, "--config", str(flown))
     assert result.code == 2
