@@ -82,7 +82,7 @@ async def test_serving_scale_set_is_read_completely(
     name = f"quiet-{namespace or 'all'}"
     listener = await asyncio.to_thread(arc.install, scale_set=name, scale_set_id=7, group="blue", url=URL)
     uid = await asyncio.to_thread(arc.listener_running, listener)
-    await asyncio.to_thread(arc.set_runners, name, pending=1, running=3, failed=1, idle=2)
+    await asyncio.to_thread(arc.set_runners, name, pending=1, running=3, failed=1, idle=(11, 12))
     seen = await poll_until(
         lambda seen: any(pod.uid == uid and pod.state is ContainerState.RUNNING for pod in seen.listener_pods or ()),
         plane,
