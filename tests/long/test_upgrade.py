@@ -53,17 +53,10 @@ class Installation:
         return {switch["id"] for switch in self.document()["switches"]}
 
     def logged_jobs(self):
-        """Return the runners of the jobs in the stored job log. The daemon writes it when it stops."""
+        """Return the runners of the jobs in the stored job log."""
         listed = self.run("history", "--jobs", "--limit", "10000", "-o", "csv")
         assert listed.code == 0, listed
         return {row["runner"] for row in csv.DictReader(listed.out.splitlines())}
-
-    def let_jobs_end(self, number):
-        def ended():
-            return self.served.do(lambda world: {job.id for job in world.jobs.all() if job.conclusion == "success"})
-
-        before = ended()
-        poll(lambda: len(ended() - before) >= number, self.site.diagnostics)
 
     def cancelled_runs(self):
         """Return the runs whose newest attempt was cancelled."""
@@ -130,9 +123,8 @@ def test_upgrade_keeps_the_state_and_finishes_what_was_begun(release, installati
     if commit in WITH_OVERFLOW:
         installation.ask("switchover", "linux", "--end-overflow")
     assert installation.served.serving() == {AWAY}
-    installation.let_jobs_end(10)
+    poll(lambda: installation.logged_jobs() > jobs, installation.site.diagnostics)
     installation.stop()
-    assert installation.logged_jobs() > jobs
     if "kubernetes" not in installation.site.document.get("store", {}):
         replayed = installation.run("replay", "-o", "json")  # includes the cycles that the release recorded
         assert (replayed.code, replayed.err) == (0, ""), replayed
