@@ -1,17 +1,45 @@
 """Send Slack what became of an incident after its jobs ran again: later switches, re-runs, lost jobs, its end."""
 
 import math
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from typing import Final
 
+from monitor.model.errors import MonitorError
+from monitor.model.ports import Archived
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.notify.alert import Alert, AlertUpdate, Key, lasts, thread_of
+from monitor.notify.alert import Alert, AlertUpdate, Key, Thread, lasts, thread_of
 from monitor.records.alert_names import INCIDENT
+from monitor.records.archive import packed, unpacked
+
+KEY: Final = "follow-ups"
 
 SETTLED = 120.0
 """Seconds for which the facts must stay the same, so that a series of re-runs is one message."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Facts:
+    """What is worth another message when it changes. Field names are stored."""
+
+    jobs_wait: bool
+    mitigated: bool
+    closed: bool
+    failed_over_to: tuple[str, ...]
+    reruns: int
+    lost: int
+
+
+@dataclass(frozen=True, slots=True)
+class _Stored:
+    """What the next leader needs to continue the messages of an incident. Field names are stored."""
+
+    facts: _Facts
+    thread: Thread | None
+    links: Mapping[str, str]
 
 
 @dataclass(slots=True)
@@ -24,16 +52,42 @@ class _Reported:
     """
 
     alert: Alert
-    facts: object
-    newest: object = None
+    facts: _Facts
+    newest: _Facts | None = None
     newest_at: float = math.inf
 
 
 class FollowUps:
-    """Remembers what was sent about each incident, until it is closed."""
+    """Remembers what was sent about each incident, until it is closed, also across restarts."""
 
-    def __init__(self) -> None:
+    def __init__(self, store: Archived) -> None:
+        self._store = store
         self._reported: dict[str, _Reported] = {}
+        self._saved: dict[str, _Stored] | None = None  # None until the store was read in this term as leader
+
+    async def restore(self, status: Status) -> None:
+        """Take over the incidents of the previous leader, once for each term."""
+        if not status.leader:
+            self._saved = None
+        elif self._saved is None:
+            with suppress(MonitorError):  # the next cycle tries again
+                self._saved = unpacked(KEY, await self._store.archived(KEY), dict[str, _Stored]) or {}
+                for incident, stored in self._saved.items():
+                    alert = Alert({}, stored.links, status.at, incident=incident, thread=stored.thread)
+                    self._reported[incident] = _Reported(alert, stored.facts)
+
+    async def save(self, active: Collection[Alert]) -> None:
+        """Store the incidents that have no active alert. For the others, the stored alert brings the resolution."""
+        alerting = {alert.incident for alert in active if lasts(alert)}
+        wanted = {
+            incident: _Stored(reported.facts, reported.alert.thread, _links(reported.alert))
+            for incident, reported in self._reported.items()
+            if incident not in alerting
+        }
+        if self._saved is not None and wanted != self._saved:
+            with suppress(MonitorError):  # the next cycle tries again
+                await self._store.archive(KEY, packed(wanted))
+                self._saved = wanted
 
     def update(self, sent: Sequence[AlertUpdate], active: Collection[Alert], status: Status) -> list[Alert]:
         """Return a notice for each incident whose jobs run, and whose record has changed since its last message.
@@ -90,10 +144,9 @@ def _is_message(update: AlertUpdate, open_threads: Collection[Key]) -> bool:
     return update.was is not None or not update.again
 
 
-def _facts(incident: JobIncident) -> object:
-    """Return what is worth another message when it changes."""
+def _facts(incident: JobIncident) -> _Facts:
     impact = incident.impact
-    return (
+    return _Facts(
         incident.jobs_wait,
         incident.mitigated,
         incident.closed,
@@ -103,8 +156,12 @@ def _facts(incident: JobIncident) -> object:
     )
 
 
+def _links(alert: Alert) -> dict[str, str]:
+    return {name: alert.annotations[name] for name in ("incident", "runbook_url") if name in alert.annotations}
+
+
 def _notice(last: Alert, now: float) -> Alert:
     """Return an alert without a resolution, which only makes Slack show its incident's record."""
     labels = {"alertname": INCIDENT, "incident": last.incident, "severity": Severity.TICKET}
-    links = {name: last.annotations[name] for name in ("incident", "runbook_url") if name in last.annotations}
+    links = _links(last)
     return replace(last, labels=labels, annotations=links, since=now, ends=False, restates=True, action=None, step="")

@@ -286,7 +286,7 @@ class Notifications:
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, identity_of)
         self._threads = Threads()
-        self._follow_ups = FollowUps()
+        self._follow_ups = FollowUps(store)
         self._follow_up_ledger = Ledger(math.inf)
         self._chores = ChoreTickets(self._labels)
         pagerduty = settings.notify.pagerduty
@@ -377,12 +377,14 @@ class Notifications:
         for receiver in self._direct:
             own = pages if isinstance(receiver.channel, PagerDuty) else updates
             if isinstance(receiver.channel, Slack):
-                own += self._followed_up(updates, status)
+                own += await self._followed_up(updates, status)
                 own = await self._digest.hold(own, status) if self._digest else own
             receiver.push(self._linked(own), sends=sends)
+        await self._follow_ups.save(self._direct_ledger.active.values())
 
-    def _followed_up(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
+    async def _followed_up(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
         """Return the updates that only people read: what became of incidents whose jobs run again."""
+        await self._follow_ups.restore(status)
         notices = self._follow_ups.update(updates, self._direct_ledger.active.values(), status)
         return with_records(self._follow_up_ledger.update(notices, status.at), status)
 

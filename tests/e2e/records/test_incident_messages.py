@@ -60,6 +60,18 @@ async def test_outage_of_the_only_cluster_names_impact_and_cause_on_every_channe
 
 
 @pytest.mark.full
+async def test_restart_during_the_recovery_keeps_the_resolution(tmp_path):
+    rig = await started(tmp_path, {"mode": "observe"}, **ONE_CLUSTER)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    await rig.run(6 * MINUTE)
+    rig.world.faults.clear_all()
+    await rig.run(3 * MINUTE)
+    rig.crash()
+    await rig.run(10 * MINUTE)
+    assert re.findall(r"\*(Recovering|Resolved): ", "".join(slack(rig))) == ["Recovering", "Resolved"]
+
+
+@pytest.mark.full
 async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
     rig = await started(tmp_path, AUTOMATIC)
     rig.world.faults.start("region_dark", cluster=HOME)

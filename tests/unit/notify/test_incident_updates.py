@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from support.clock import FakeClock
 from support.records.situations import NOW, Timeline, failing, queue
 
 from monitor.model.records import IncidentState
@@ -10,6 +11,7 @@ from monitor.notify.alert import AlertUpdate, as_ticket
 from monitor.notify.collect import alerts_of
 from monitor.notify.follow_ups import FollowUps
 from monitor.notify.slack import message
+from monitor.store.sqlite import SqliteStore
 
 
 def ticket_after(seconds):
@@ -29,7 +31,7 @@ def test_ticket_is_called_not_urgent_only_until_its_incident_pages(seconds, calm
 
 @pytest.mark.parametrize(("cluster", "resolved"), [("east-1", False), ("west-1", True)])
 def test_incident_is_not_resolved_while_a_newer_one_follows_its_cluster(cluster, resolved):
-    (update, status), follow_ups = ticket_after(19), FollowUps()
+    (update, status), follow_ups = ticket_after(19), FollowUps(SqliteStore.in_memory(FakeClock()))
     follow_ups.update([update], [update.alert], status)
     closed = replace(update.record, state=IncidentState.RESOLVED, open_pools=())
     newer = replace(closed, id="newer", clusters=(cluster,), cause_remains=True)

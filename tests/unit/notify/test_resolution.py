@@ -138,3 +138,22 @@ async def test_outage_of_the_only_cluster_has_the_annotation_remedy(receivers):
     await receivers.read({0: failing(with_pool(HEALTHY, members=HEALTHY.fleet.pools[POOL].members[:1]))})
     [alert] = receivers.alertmanager.received
     assert alert["annotations"]["remedy"] == f"To investigate east-1, run: `{samples.runners_pending(NOW).hints[0]}`"
+
+
+@pytest.mark.parametrize("restarts", [{60}, {359}, {60, 359, 360}], ids=["early", "just before the end", "repeatedly"])
+async def test_recovery_is_resolved_once_across_restarts(receivers, restarts):
+    bad, good, said = (failing(), queue()), (HEALTHY,), {}
+    for second, status in with_incident({0: bad, 20: bad, 60: good, 65: good, 359: good, 360: good, 900: good}).items():
+        said |= await receivers.read({second: status})
+        if second in restarts:
+            await receivers.read({second: status})  # lets it store that the last message was delivered
+            receivers.restart()
+    assert said == {20: "Needs attention now", 60: "Recovering", 360: "Resolved"}
+
+
+async def test_ticket_of_an_earlier_process_is_resolved_once(receivers):
+    bad, good = (TICKET, queue()), (HEALTHY,)
+    cycles = with_incident({0: bad, 60: good, 360: good, 900: good, 2000: good})
+    await receivers.read({0: cycles.pop(0)})
+    receivers.restart()
+    assert [*(await receivers.read(cycles)).values()] == ["Resolved"]
