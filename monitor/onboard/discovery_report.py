@@ -398,6 +398,8 @@ def _order(finding: Finding) -> tuple[bool, bool, int, str]:
 
 def _deletions(found: Discovery) -> Iterator[Problem]:
     """Report scale sets that are being deleted, which the drafted configuration omits, so no rule sees them."""
+    # While another one remains, GitHub is read, and jobs that still ask for this one are a problem of their own.
+    others_remain = any(not one.deleting for seen in found.clusters.values() for one in seen.scale_sets or ())
     for name, seen in found.clusters.items():
         for scale_set in (one for one in seen.scale_sets or () if one.deleting):
             why, steps = DELETION_CAUSES[scale_set.namespace_deleting]
@@ -407,7 +409,7 @@ def _deletions(found: Discovery) -> Iterator[Problem]:
                 f"It isn't receiving jobs. If it remains after its last job finishes, the deletion is stuck. {why}",
                 DELETION_STUCK.code,
                 hints=tuple(_to_paste(hint, found) for hint in filled(steps, names | {"scale_set": scale_set.name})),
-                minor=not scale_set.namespace_deleting,
+                minor=others_remain and not scale_set.namespace_deleting,
             )
 
 

@@ -231,6 +231,22 @@ async def test_scale_set_that_is_being_deleted_is_not_blamed_on_a_version(site):
     assert "is being deleted" in (await site.explain(job)).sentence
 
 
+@pytest.mark.parametrize(
+    ("is_last", "queued", "fails"), [(True, False, True), (False, True, True), (False, False, False)]
+)
+async def test_deletion_fails_check_if_jobs_have_nowhere_to_run(site, is_last, queued, fails):  # ARC#3497
+    arc = site.single("0.9.1")
+    if not is_last:
+        site.install(arc, "gpu", "ci")
+    site.job("linux")
+    site.wait(3 * MINUTE)
+    site.world.faults.start("deletion_wedged", cluster="north", scale_set="linux")
+    if queued:
+        site.jobs("linux", every=2 * MINUTE)
+    site.wait(10 * MINUTE)
+    assert any(not problem.minor for problem in await site.check()) == fails, site.text
+
+
 async def test_scale_set_that_skips_one_job_is_not_called_ok(site):  # ARC#4423
     site.single("0.10.1")
     site.jobs("linux", every=2 * MINUTE)
@@ -250,6 +266,8 @@ async def test_runners_that_exit_at_once_are_not_called_stuck(site):  # ARC#3649
     for _ in range(3):
         site.clock.advance(3.0)
         await site.explain(site.queued()[0])
+        assert "stuck in" not in site.text
+        assert await site.check()
         assert "stuck in" not in site.text
 
 
