@@ -37,8 +37,15 @@ def _pod(pod: Json) -> Json:
     return {
         **pod,
         "spec": {**_SPEC, **pod["spec"], "containers": [container]},
-        "status": {**pod["status"], **_STATUS, "containerStatuses": statuses},
+        "status": {**pod["status"], **_STATUS, "conditions": _conditions(pod), "containerStatuses": statuses},
     }
+
+
+def _conditions(pod: Json) -> list[Json]:
+    """Return a pod's own conditions, plus the missing ones. The daemon reads from their times whether it is stuck."""
+    own = {condition["type"]: condition for condition in pod["status"].get("conditions", ())}
+    usual = {"status": "True", "lastProbeTime": None, "lastTransitionTime": pod["metadata"]["creationTimestamp"]}
+    return [*({kind: {"type": kind, **usual} for kind in _CONDITIONS} | own).values()]
 
 
 def _owned(paths: list[str]) -> Json:
@@ -200,9 +207,6 @@ _SPEC: Json = {
     ],
 }
 _STATUS: Json = {
-    "conditions": [
-        {"type": kind, "status": "True", "lastProbeTime": None, "lastTransitionTime": _AT} for kind in _CONDITIONS
-    ],
     "hostIP": "10.20.30.40",
     "hostIPs": [{"ip": "10.20.30.40"}],
     "podIP": "10.244.17.23",
