@@ -525,6 +525,7 @@ class Fleet:
     members: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     places: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     alike: Mapping[str, int] = field(init=False, compare=False, repr=False)
+    _in_cluster: Mapping[str, tuple[Member, ...]] = field(init=False, compare=False, repr=False)
     _in_group: Mapping[tuple[str, str], tuple[Member, ...]] = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -532,6 +533,10 @@ class Fleet:
         last = tuple(pool.last_resort for pool in self.pools.values() if pool.last_resort)
         object.__setattr__(self, "members", members)
         object.__setattr__(self, "places", (*members, *last) if last else members)
+        in_cluster: dict[str, list[Member]] = {}
+        for member in members:
+            in_cluster.setdefault(member.cluster, []).append(member)
+        object.__setattr__(self, "_in_cluster", {cluster: tuple(found) for cluster, found in in_cluster.items()})
         discovered = {name for name, pool in self.pools.items() if pool.discovered}
         in_group: dict[tuple[str, str], list[Member]] = {}
         for member in self.places:
@@ -559,7 +564,7 @@ class Fleet:
 
     def members_of(self, cluster: str) -> tuple[Member, ...]:
         """Return the members in ``cluster``."""
-        return tuple(member for member in self.members if member.cluster == cluster)
+        return self._in_cluster.get(cluster, ())
 
     def sharing(self, gate: GateRef) -> tuple[Member, ...]:
         """Return all members behind ``gate``, which switch together."""
