@@ -1,6 +1,5 @@
 """The demo's story as an on-call engineer sees it: the right alerts by both paths, one page per fault, none lost."""
 
-import re
 from typing import Any
 
 import pytest
@@ -102,7 +101,7 @@ def test_receiver_that_hung_or_failed_gets_all_alerts_later(monitoring: Monitori
     """The receiver accepts nothing until after the failover. It then gets all active alerts, and their resolutions."""
     assert monitoring.seen[path] == 0
     begun, ended = edges(monitoring.box.came[path])
-    assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun)
+    assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun), begun
     if path == "/slack":  # an incident is resolved once, whatever its findings were
         assert monitoring.box.came[path][-1]["text"].startswith(":white_check_mark: Resolved: ")
     elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
@@ -122,13 +121,9 @@ def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
             name = names.get(body["dedup_key"], "")  # empty if the trigger was lost while the receiver was failing
             (ended if over else begun).append(f"{body['dedup_key']} {name}")
         elif "text" in body:
-            for part in body["text"].split("\n\n"):
-                over = part.startswith(":white_check_mark: Resolved: ")
-                summary = part.split("\n")[0].partition(" ")[2].removeprefix("Resolved: ").strip("*")
-                title, _, names = summary.rpartition(": ")
-                if title:  # a successful switch has no resolution of its own
-                    named = {*re.findall(r"[\w@-]+", names)} - {"and"}
-                    (ended if over else begun).extend(f"{title}: {name}" for name in named)
+            for paragraph in body["text"].split("\n\n"):
+                heading = paragraph.partition("\n")[0]
+                (ended if "Resolved: " in heading else begun).append(heading)
         else:
             for one in body["alerts"]:
                 name = f"{one['labels']['alertname']} {one['fingerprint']}"
