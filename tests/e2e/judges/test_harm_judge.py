@@ -9,7 +9,7 @@ import pytest
 from support.e2e.play import ScenarioRig
 from support.harm import judge
 from support.harm.exemptions import exemptions
-from support.harm.hours import hour, one_pool_hour
+from support.harm.hours import hour
 from support.harm.judge import Exemption, Totals, Wait, exempt_seconds, harm
 from support.harm.play import compare
 
@@ -100,7 +100,7 @@ def test_judge_imports_only_the_simulator():
 @pytest.mark.anyio
 async def test_fence_that_never_reopens_is_found_harmful(tmp_path, monkeypatch):
     monkeypatch.setattr(Fence, "keeps_closed", lambda *_: True)
-    assert "waited" in (await compare(one_pool_hour(1, 37), tmp_path)).harm[0]
+    assert "waited" in (await compare(named("W7"), tmp_path)).harm[0]
 
 
 @pytest.mark.slow

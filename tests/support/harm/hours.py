@@ -54,7 +54,7 @@ def hour(seed: int, number: int) -> Scenario:
 
 
 def one_pool_hour(seed: int, number: int) -> Scenario:
-    """Return an hour with one pool and two equal regions, for tests that name it; every third is active/active."""
+    """Return an hour with one pool and two equal regions; every third is active/active."""
     timeline = _timeline(Random(f"{seed}:{number}"))  # noqa: S311 - hours must repeat
     fleet = {"jobs_every": "15s", **(_ACTIVE_ACTIVE if number % 3 == 2 else _STANDBY)}
     return _scenario(f"{seed}:{number}", fleet, timeline)

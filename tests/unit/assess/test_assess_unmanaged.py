@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from support.assess.values import (
     CONNECTION,
     START,
@@ -18,6 +19,7 @@ from support.assess.values import (
 )
 
 from monitor.model.github import GitHubObservation
+from monitor.model.pipeline import RunnerCensus, Step, VanishedRunner, WaitingRunner
 from monitor.model.verdict import UnmanagedScaleSet
 
 EAST = (CONNECTION, group_name("east"))
@@ -53,6 +55,23 @@ def test_unmanaged_scale_set_is_unhealthy_if_stuck_or_unreachable() -> None:
     assert found == {EAST: (UnmanagedScaleSet("tools", "east", healthy=False),)}
     found = daemon.walk(snapshot(at, failing_obs("east", at), github=with_runner(at, "tools-x7k2p"))).unmanaged
     assert found == {EAST: (UnmanagedScaleSet("tools", "east", healthy=True),)}
+
+
+@pytest.mark.parametrize(
+    ("waited", "crashed", "healthy"), [(5, False, True), (59, False, True), (60, False, False), (5, True, False)]
+)
+def test_only_pending_runner_is_normal_for_the_usual_start_time(waited, crashed, healthy) -> None:
+    tools = scale_set("east", "tools")
+    census = RunnerCensus(
+        tools.namespace,
+        tools.name,
+        created=1,
+        waiting=(WaitingRunner("new", Step.SCHEDULED, START - waited),),
+        vanished=(VanishedRunner("old", START - 10, failed=True),) * crashed,
+    )
+    runners = {"runner_sets": (runner_set(tools, pending=1, desired=1),), "runner_census": (census,)}
+    [found] = Daemon().walk(snapshot(START, cluster_obs("east", START, "linux", "tools", **runners))).unmanaged[EAST]
+    assert found.healthy == healthy
 
 
 def test_runner_on_github_reveals_an_unmonitored_scale_set_for_an_hour() -> None:

@@ -138,6 +138,11 @@ def test_one_id_under_two_names_is_reported() -> None:
     assert f"share GitHub ID {ids('east')}" in rows[0].text
 
 
+def test_stopped_controller_is_reported_once() -> None:
+    rows = bad(FactsBuilder(observed={"east": {"controllers": (controller(ready=0),)}}).rows())
+    assert [(row.check, row.result) for row in rows if row.area == "cluster east"] == [("controller", Result.FAIL)]
+
+
 def test_controllers_of_two_versions_get_a_warning() -> None:
     newer = {"controllers": (controller(version="0.14.2"),), **only_sets(scale_set("west", version="0.14.2"))}
     rows = bad(FactsBuilder(observed={"west": newer}).rows())

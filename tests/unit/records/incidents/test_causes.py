@@ -1,0 +1,31 @@
+"""Which finding an incident names as its cause."""
+
+from dataclasses import replace
+
+import pytest
+from support.records.situations import MEMBER, NOW, POOL, failing, queue
+
+from monitor.model.job_place import JobState
+from monitor.model.verdict import Health
+from monitor.records.incidents.causes import ALL_BUSY, harm_of
+
+STANDBY = f"{POOL}@west-1"
+
+
+@pytest.mark.parametrize(
+    ("of_standby", "state", "cause"),
+    [
+        (ALL_BUSY, JobState.STRANDED, "RunnersPending"),
+        (ALL_BUSY, JobState.QUEUED, ALL_BUSY),
+        ("ListenerCrashLoop", JobState.STRANDED, "ListenerCrashLoop"),
+    ],
+)
+def test_full_standby_is_not_blamed_for_jobs_that_are_stranded_elsewhere(of_standby, state, cause):
+    status = failing(impact=False)
+    assessment, standby = status.assessment, status.assessment.member(STANDBY)
+    changes = {"code": of_standby, "health": Health.DEGRADED, "impact": True, "since": NOW - 300.0}
+    finding = replace(assessment.member(MEMBER).finding, subject=standby.subject, **changes)
+    verdicts = {**assessment.verdicts, standby.subject: replace(standby, findings=(finding,))}
+    status = replace(status, assessment=replace(assessment, verdicts=verdicts))
+    jobs = replace(queue(state=state), held_up=(MEMBER, STANDBY))
+    assert harm_of(status, status.fleet.pools[POOL], jobs).finding.code == cause
