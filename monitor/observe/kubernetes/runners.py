@@ -156,9 +156,8 @@ def _container_start(source: api_types.Pod, _: float) -> tuple[str, float | None
     """Return a pod's name, and when its runner container started."""
     containers = (source.status.container_statuses if source.status else None) or ()
     state = next((container.state for container in containers if container.name == RUNNER_CONTAINER), None)
-    return clean_name(source.metadata.name), api_types.epoch(
-        state.running.started_at
-    ) if state and state.running else None
+    started_at = api_types.epoch(state.running.started_at) if state and state.running else None
+    return clean_name(source.metadata.name), started_at
 
 
 _CONTAINER_STARTS = decode.decoder(api_types.Pod, _container_start)
