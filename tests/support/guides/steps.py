@@ -59,7 +59,12 @@ _REPEATED_IN_README = [step for step in steps("README.md") if step.text in {same
 ELSEWHERE = [
     ("tests/real/cluster/test_stories.py", "Guide(tmp_path, IN_THE_CLUSTER)", 11, IN_THE_CLUSTER + _REPEATED_IN_README),
     (".ci/run", "\nmake test\n", 1, select("README.md", starts="make test ")),
-    (".ci/run", "\nmake demo DEMO=--one-cluster\nmake demo\n", 2, select("README.md", starts="arc-monitor demo ")),
+    (
+        ".ci/run",
+        "\nmake demo DEMO=--one-cluster >build/one-cluster-demo.log 2>&1 &\none_cluster=$!\nmake demo\n",
+        2,
+        select("README.md", starts="arc-monitor demo "),
+    ),
     (
         "tests/real/integration/test_chart.py",
         '"test", RELEASE, "--logs"',
