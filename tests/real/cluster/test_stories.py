@@ -107,7 +107,7 @@ def test_image_pull_failure_is_reported_and_jobs_start_after_the_fix(with_jobs: 
 
 @pytest.mark.slow
 def test_exhausted_quota_is_reported_as_runners_pending(with_jobs: Installed) -> None:
-    wait_for(with_jobs, "RunnersPending", "quota@here", "ResourceQuota")
+    wait_for(with_jobs, "RunnersPending", "quota@here", "exceeded quota: no-pods")
 
 
 @pytest.mark.slow

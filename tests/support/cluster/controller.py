@@ -49,8 +49,9 @@ class Refused(Exception):  # noqa: N818 - an answer, not a bug
 
 
 def say(text: str, **about: object) -> None:
-    """Write one line into the log."""
-    print(rfc3339(time.time()), "INFO", text, json.dumps(about), flush=True)  # noqa: T201 - a container's log
+    """Write one line into the log, in ARC's text format."""
+    level = "ERROR" if "error" in about else "INFO"
+    print(rfc3339(time.time()), level, text, json.dumps(about), sep="\t", flush=True)  # noqa: T201 - a container's log
 
 
 def send(
@@ -389,7 +390,13 @@ class Controller:
         last = max(map(_seconds, failures.values()), default=0.0)
         if time.time() >= last + BACKOFF[len(failures)]:
             say("Creating new EphemeralRunner pod.", name=one["metadata"]["name"])
-            self.kubernetes.ask("POST", where, self.objects.runner_pod(one))
+            try:
+                self.kubernetes.ask("POST", where, self.objects.runner_pod(one))
+            except Refused as refused:
+                runner = {key: one["metadata"][key] for key in ("name", "namespace")}
+                error = json.loads(str(refused))["message"]
+                say("Failed to create pod resource for ephemeral runner.", ephemeralrunner=runner, error=error)
+                raise
 
     def _follow(self, one: Json, pod: Json) -> None:
         """Update a runner from the status that the kubelet reports for its pod."""
