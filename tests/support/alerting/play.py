@@ -29,6 +29,7 @@ from monitor.demo.environment import POOLS, Stage, set_stage
 from monitor.demo.narrator import Narrator
 from monitor.demo.play import AWAY, HOME, play_story
 from monitor.demo.scenario.schema import FleetPart
+from monitor.records.incidents.tracker import RESOLVED_AFTER
 from monitor.status.schema import StatusDocument
 from tools.dashboards.moments import BLIND, FAILBACK, GITHUB, REST
 
@@ -236,16 +237,15 @@ async def blind(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -
     monitoring.seen["pages of the blindness"] = monitoring.box.came["/both/page"][before:]
     stage.world.faults.clear_all()
     await asyncio.to_thread(monitoring.over, "ArcMonitorObserverBlind", "ArcMonitorClusterUnreachable")
-    for path in ("/slack", "/webhook"):
-        ended = functools.partial(_ended, monitoring.box.came[path])
-        await asyncio.to_thread(until, ended, f"{path} gets the end", monitoring.diagnostics)
+    # A ticket of the failover stays open until its incident is resolved, and the demo's speed doesn't shorten that.
+    ended = functools.partial(_all_resolved, monitoring.box.came)
+    await asyncio.to_thread(until, ended, "the receivers get the end", monitoring.diagnostics, RESOLVED_AFTER + TIMEOUT)
 
 
-def _ended(bodies: list[Any]) -> bool:
-    """Whether the newest notification resolves an alert or incident."""
-    last = bodies[-1] if bodies else {}
-    over = str(last.get("text", "")).startswith(":white_check_mark: Resolved: ")
-    return over or last.get("status") == "resolved"
+def _all_resolved(came: Mapping[str, list[Any]]) -> bool:
+    """Return whether Slack's newest message is a resolution, and the webhook has got one for every alert."""
+    newest = {alert["fingerprint"]: alert["status"] for body in came["/webhook"] for alert in body["alerts"]}
+    return came["/slack"][-1]["text"].startswith(":white_check_mark: Resolved: ") and "firing" not in newest.values()
 
 
 async def asked(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:

@@ -27,9 +27,11 @@ def held_address() -> str:
     return f"{HOST}:{held_port()}"
 
 
-def until(condition: Callable[[], object], what: str, diagnostics: Callable[[], str] = str) -> None:
+def until(
+    condition: Callable[[], object], what: str, diagnostics: Callable[[], str] = str, timeout: float = TIMEOUT
+) -> None:
     """Poll until the condition holds; on timeout, fail with the output of ``diagnostics``."""
-    deadline = time.monotonic() + TIMEOUT
+    deadline = time.monotonic() + timeout
     while time.monotonic() < deadline:
         try:
             if condition():
@@ -37,7 +39,7 @@ def until(condition: Callable[[], object], what: str, diagnostics: Callable[[], 
         except OSError:
             pass  # it has not begun to listen, or is being started again
         time.sleep(0.1)
-    pytest.fail(f"not within {TIMEOUT:.0f}s: {what}\n{diagnostics()}")
+    pytest.fail(f"not within {timeout:.0f}s: {what}\n{diagnostics()}")
 
 
 def get(url: str) -> Any:
