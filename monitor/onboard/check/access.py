@@ -308,7 +308,9 @@ def _limit(area: Area, facts: ConnectionFacts, *, failover: bool) -> Row:
         else f"idle usage is {facts.hourly[0]} requests per hour, plus {facts.hourly[1]} that aren't counted"
     )
     if facts.busy:
-        needs = f"about {facts.busy} requests per hour at current load; {needs}".rstrip("; ")
+        # Only the runs of sentinel repositories are sampled, so the job log's requests can't be counted.
+        busy = f"about {facts.busy} requests per hour at current load, plus up to one per run for the job log"
+        needs = f"{busy}; {needs}".rstrip("; ")
     if budget is None:
         return area.passed("hourly limit", f"no limit reported; {needs}" if needs else "no limit reported")
     kept = max(budget.reserve, reserve(budget.limit, 0))

@@ -44,4 +44,6 @@ async def test_check_predicts_the_requests_per_hour_within_a_quarter(tmp_path, i
         rig.clock.advance(15)
         await rig.daemon.poll("github/acme")
     measured = (rig.world.github.traffic.counted - before) * 3600 / seconds
-    assert (await facts_of(rig)).connections["acme"].busy == pytest.approx(measured, rel=0.25)
+    facts = await facts_of(rig)
+    assert facts.connections["acme"].busy == pytest.approx(measured, rel=0.25)
+    assert any("one per run for the job log" in row.text for row in preflight(facts))
