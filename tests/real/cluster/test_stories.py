@@ -106,13 +106,19 @@ def test_image_pull_failure_is_reported_and_jobs_start_after_the_fix(with_jobs: 
 
 
 @pytest.mark.slow
-def test_exhausted_quota_is_reported_as_runners_pending(with_jobs: Installed) -> None:
+def test_exhausted_quota_is_reported_and_jobs_start_after_the_fix(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "quota@here", "exceeded quota: no-pods")
+    corrected = time.time()
+    with_jobs.node.plane.request("DELETE", "/api/v1/namespaces/small/resourcequotas/no-pods")
+    wait_for_job(with_jobs, corrected, "quota")
 
 
 @pytest.mark.slow
-def test_runners_over_their_memory_limit_are_reported_as_runners_pending(with_jobs: Installed) -> None:
+def test_runners_over_their_memory_limit_are_reported_and_jobs_start_after_the_fix(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
+    corrected = time.time()
+    with_jobs.change("memory", command=["/home/runner/run.sh"], resources={})
+    wait_for_job(with_jobs, corrected, "memory")
 
 
 def explain(here: Installed, queued: dict[str, Any]) -> dict[str, Any]:
