@@ -66,7 +66,9 @@ def main() -> None:
                 )
                 page.locator("#link[data-state=live]").wait_for()
                 page.locator(loaded).first.wait_for()
-                page.screenshot(path=FOLDER / f"{name}.png")
+                # The sample pool has no job log, so only its charts are worth showing.
+                shown = page.locator("section:has(.plot)").last if path.startswith("pools/") else page
+                shown.screenshot(path=FOLDER / f"{name}.png")
                 page.close()
             aside(store.close())
             sys.stdout.write(f"{FOLDER / name}.png\n")
