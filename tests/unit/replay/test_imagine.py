@@ -9,8 +9,9 @@ from monitor.replay.replay import imagine
 
 def test_runner_that_was_just_starting_does_not_become_a_gap():
     linux = scale_set("east")
-    census = RunnerCensus(linux.namespace, linux.name, 1, waiting=(WaitingRunner("new", Step.SCHEDULED, START - 2),))
-    starting = runner_set(linux, desired=1, current=1, pending=1)
+    connecting = WaitingRunner("new", Step.ONLINE, START - 2, id=7)
+    census = RunnerCensus(linux.namespace, linux.name, created=1, scheduled=1, running=1, waiting=(connecting,))
+    starting = runner_set(linux, desired=1, current=1, running=1)
     east = cluster_obs("east", START, runner_sets=(starting,), runner_census=(census,))
     *_, last = imagine([Frame(snapshot(START, east), states("east"))], fleet(), (), 600.0)
     assert last.assessment.pipelines["linux@east"].gap is None
