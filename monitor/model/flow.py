@@ -223,6 +223,7 @@ class Ledger:
     listed: KeptTally = KeptTally()
     shared_queue: tuple[int, ...] = ()
     replaced_at: float = 0.0
+    stalled_at: float = 0.0
 
 
 NO_LEDGER: Final = Ledger()
@@ -413,7 +414,8 @@ class Flow:
         jobs = self.jobs.kept(now)
         listed = KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
         queued_at = tuple(sorted(set(map(round, self.shared_queue))))
-        return Ledger(self.started_at, jobs, listed, queued_at, self.replaced_at if self.backlog else 0.0)
+        replaced_at = self.replaced_at if self.backlog else 0.0
+        return Ledger(self.started_at, jobs, listed, queued_at, replaced_at, self.stalled_at if self.untested else 0.0)
 
 
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)

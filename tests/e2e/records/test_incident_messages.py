@@ -71,6 +71,20 @@ async def test_restart_during_the_recovery_keeps_the_resolution(tmp_path):
     assert re.findall(r"\*(Recovering|Resolved): ", "".join(slack(rig))) == ["Recovering", "Resolved"]
 
 
+@pytest.mark.sweep
+@pytest.mark.full
+@pytest.mark.parametrize("fault", ["runners_pending", "region_dark", "controller_down"])
+async def test_restart_after_a_failover_does_not_resolve_its_cause(tmp_path, fault):
+    rig = await started(tmp_path, AUTOMATIC)
+    rig.world.faults.start(fault, cluster=HOME)
+    await rig.run(14 * MINUTE)
+    before = len(slack(rig))
+    assert rig.status.records.incidents[0].mitigated
+    rig.crash()
+    await rig.run(10 * MINUTE)
+    assert not [text for text in slack(rig)[before:] if "Resolved" in text]
+
+
 @pytest.mark.full
 async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
     rig = await started(tmp_path, AUTOMATIC)
