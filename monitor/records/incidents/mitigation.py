@@ -35,7 +35,7 @@ def with_present_cause(
     broken = finding is not None or any(verdict.seen is Health.FAILED for verdict in verdicts)
     # Neither missing data nor one good reading shows that a cause is gone.
     unread = incident.cause_remains and any(verdict.seen is Health.BLIND for verdict in verdicts)
-    unstable = incident.cause_remains and any(verdict.health is Health.FAILED for verdict in verdicts)
+    unstable = incident.cause_remains and any(_failed_recently(member, status) for member in members)
     untested = [one for one in members if _untested_since_failover(one, status) or awaits_first_job(one.name, status)]
     if broken or unread:
         step = _repair_step(finding, members[0])
@@ -45,6 +45,13 @@ def with_present_cause(
         return replace(incident, cause_remains=False)
     cause = newer_cause(incident.cause, finding, status)
     return replace(incident, cause_remains=True, cause=cause, next_step=rerun_step(lost) or step)
+
+
+def _failed_recently(member: Member, status: Status) -> bool:
+    """Return whether a member has failed, stalled or shed its load within ``clear_after``."""
+    stalled_at = status.assessment.flows.get(member.name, UNKNOWN_FLOW).stalled_at
+    stalled = status.at - stalled_at < status.fleet.pools[member.pool].policy.clear_after
+    return stalled or status.assessment.member(member.name).health is Health.FAILED
 
 
 def _failed_after(verdict: Verdict, time: float) -> bool:
@@ -90,15 +97,16 @@ def _untested_since_failover(member: Member, status: Status) -> bool:
 
 
 def awaits_first_job(member: str, status: Status) -> bool:
-    """Return whether an open member has stalled in the last hour, and has started no job since.
+    """Return whether a member in use has stalled in the last hour, and has started no job since.
 
-    Its problem also disappears when the queued jobs are cancelled.
+    Its problem also disappears when the queued jobs are cancelled, or when it is closed to shed load.
     """
     flow, gate = status.assessment.flows.get(member, UNKNOWN_FLOW), status.assessment.gates.get(member)
     pool, cluster = MemberName.parse(member)
+    state = status.pools.get(pool)
     # The gate is read only at the next poll after a switch has opened it.
-    is_open = gate is not GateState.SHUT or (pool in status.pools and cluster in status.pools[pool].open)
-    return flow.untested and status.at - flow.stalled_at < HOUR and is_open
+    in_use = gate is not GateState.SHUT or (state is not None and cluster in (*state.open, *state.shed))
+    return flow.untested and status.at - flow.stalled_at < HOUR and in_use
 
 
 def _repair_step(finding: Finding | None, member: Member) -> str:
@@ -108,7 +116,9 @@ def _repair_step(finding: Finding | None, member: Member) -> str:
 
 def _return_step(member: Member, status: Status) -> str:
     """Return the next step for a member that shows no problem any more."""
-    fence = _failover_fence(member, status)
+    fence, state = _failover_fence(member, status), status.pools.get(member.pool)
+    if state is not None and member.cluster in state.shed:
+        return f"{member.cluster} is closed to shed load. Its next jobs will show whether it has recovered."
     if fence is None and awaits_first_job(member.name, status):
         return f"{member.cluster} hasn't started a job since the problem began. Run a workflow to test it."
     if fence is None:

@@ -3,7 +3,17 @@
 from dataclasses import replace
 
 import pytest
-from support.records.situations import HEALTHY, MEMBER, NOW, Timeline, failing, queue, with_flow, with_verdict
+from support.records.situations import (
+    HEALTHY,
+    MEMBER,
+    NOW,
+    Timeline,
+    failing,
+    queue,
+    with_flow,
+    with_state,
+    with_verdict,
+)
 
 from monitor.model.losses import LossCause, RunnerLoss
 from monitor.model.records import PoolJobs
@@ -42,6 +52,20 @@ def test_only_a_step_of_a_cold_start_replaces_the_cause_at_once(cold_start, caus
     timeline, status = Timeline(), with_flow(HEALTHY, backlog=backlog)
     timeline.at(0, failing(status, cause="scaling up", traits=Trait.SYMPTOM), queue())
     assert cause in timeline.at(5, failing(status, cause="pulling", traits=Trait.SYMPTOM), queue()).cause.title
+
+
+def test_incident_stays_mitigated_while_its_load_is_shed_and_until_the_cluster_is_stable():
+    timeline = Timeline()
+    timeline.at(0, failing(), queue())
+    shed = with_state(HEALTHY, open=("west-1",), shed=("east-1",))
+    shed = replace(shed, assessment=replace(shed.assessment, gates={MEMBER: GateState.SHUT}))
+    for second in (5, 600):
+        incident = timeline.at(second, with_flow(shed, untested=True, stalled_at=NOW + second))
+        assert incident.mitigated
+        assert "closed to shed load" in incident.next_step
+    reopened = with_flow(HEALTHY, stalled_at=NOW + 600)
+    assert timeline.at(899, reopened).mitigated
+    assert timeline.at(900, reopened).closed
 
 
 def test_incident_stays_mitigated_when_its_untested_cluster_has_just_been_reopened():
