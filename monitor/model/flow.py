@@ -415,7 +415,7 @@ class Flow:
         listed = KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
         queued_at = tuple(sorted(set(map(round, self.shared_queue))))
         replaced_at = self.replaced_at if self.backlog else 0.0
-        return Ledger(self.started_at, jobs, listed, queued_at, replaced_at, self.stalled_at if self.untested else 0.0)
+        return Ledger(self.started_at, jobs, listed, queued_at, replaced_at, self.stalled_at)
 
 
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)

@@ -73,20 +73,19 @@ async def test_restart_during_the_recovery_keeps_the_resolution(tmp_path):
 
 @pytest.mark.sweep
 @pytest.mark.full
-@pytest.mark.parametrize("fault", ["runners_pending", "region_dark", "controller_down"])
-async def test_restart_after_a_failover_does_not_resolve_its_cause(tmp_path, fault):
+@pytest.mark.parametrize("fault", ["runners_pending", "runners_failing", "runners_exit", "region_dark"])
+async def test_lasting_outage_is_not_resolved_by_moving_its_jobs_or_by_a_restart(tmp_path, fault):
     rig = await started(tmp_path, AUTOMATIC)
     rig.world.faults.start(fault, cluster=HOME)
     await rig.run(14 * MINUTE)
-    before = len(slack(rig))
     assert rig.status.records.incidents[0].mitigated
     rig.crash()
-    await rig.run(10 * MINUTE)
-    assert not [text for text in slack(rig)[before:] if "Resolved" in text]
+    await rig.run(13 * MINUTE)
+    assert not [text for text in slack(rig) if "Resolved" in text]
 
 
 @pytest.mark.full
-async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
+async def test_slack_follows_a_failover_until_the_cluster_runs_jobs_again(tmp_path):
     rig = await started(tmp_path, AUTOMATIC)
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(10 * MINUTE)
@@ -97,8 +96,15 @@ async def test_slack_follows_a_failover_until_the_cause_is_gone(tmp_path):
     assert f"Failed over to us-east. Re-ran {incident.impact.reruns} workflow runs." in latest
 
     rig.world.faults.clear_all()
+    returned_at = rig.clock.now()
     await rig.run(9 * MINUTE)
-    assert "*Resolved: " in slack(rig)[-1]
+    assert {job.cluster for job in rig.world.jobs.all() if (job.started_at or 0.0) > returned_at} == {"us-east"}
+    assert "hasn't run a job yet" in slack(rig)[-1]
+
+    failover = rig.status.pools["linux"].fence(HOME).intent
+    await rig.store.submit(Request("r-1", Verb.FAILBACK, "ann", rig.clock.now(), failover, {}))
+    await rig.run(3 * MINUTE)
+    assert "".join(slack(rig)).count("*Resolved: ") == 1
     assert not [text for text in slack(rig) if "may be stuck" in text or "--rescue" in text]
     assert rig.inbox.pagerduty == []
 
