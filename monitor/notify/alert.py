@@ -15,7 +15,7 @@ from urllib.parse import quote, urljoin
 from monitor.metrics.health import FINDING
 from monitor.model.records import JobIncident
 from monitor.model.verdict import Severity
-from monitor.records.alert_names import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline, is_chore
+from monitor.records.alert_names import FOLLOWER_BLIND, INCIDENT, LOUDNESS, OBSERVER_BLIND, headline, is_chore
 from monitor.status.actions import Links, OfferedCommand
 
 ACTION_URL = "action_url"
@@ -122,6 +122,11 @@ def problem_of(alert: Alert) -> Key:
 def lasts(alert: Alert) -> bool:
     """Return whether an alert is a problem that will be resolved, and not an event or a hint."""
     return alert.ends and alert.severity is not Severity.INFO
+
+
+def is_follow_up(alert: Alert) -> bool:
+    """Return whether an alert only reports what became of an incident. It is sent once, and no end follows it."""
+    return not alert.ends and alert.labels["alertname"] == INCIDENT
 
 
 def group_of(key: Key) -> Key:

@@ -17,7 +17,7 @@ from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.settings import BasicAuth, TlsFiles
 from monitor.model.status import Delivery
 from monitor.model.verdict import Severity
-from monitor.notify.alert import Alert, AlertUpdate, Key, identity_of
+from monitor.notify.alert import Alert, AlertUpdate, Key, identity_of, is_follow_up
 from monitor.records.alert_names import LOUDNESS
 from monitor.system.files import read_promptly, read_text
 from monitor.system.log import clean
@@ -324,7 +324,7 @@ class EventReceiver:
 
     def _note(self, updates: Sequence[AlertUpdate]) -> None:
         for one in updates:
-            if one.over:
+            if one.over or is_follow_up(one.alert):
                 self._begun.pop(identity_of(one.alert.key), None)
             else:
                 self._begun[identity_of(one.alert.key)] = one

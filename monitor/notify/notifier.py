@@ -287,7 +287,6 @@ class Notifications:
         self._direct_ledger = Ledger(RESEND, identity_of)
         self._threads = Threads()
         self._follow_ups = FollowUps(store)
-        self._follow_up_ledger = Ledger(math.inf)
         self._chores = ChoreTickets(self._labels)
         pagerduty = settings.notify.pagerduty
         self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
@@ -386,7 +385,7 @@ class Notifications:
         """Return the updates that only people read: what became of incidents whose jobs run again."""
         await self._follow_ups.restore(status)
         notices = self._follow_ups.update(updates, self._direct_ledger.active.values(), status)
-        return with_records(self._follow_up_ledger.update(notices, status.at), status)
+        return with_records([AlertUpdate(notice, status.at) for notice in notices], status)
 
     async def _escalated(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
         """Return the updates for PagerDuty, which pages again when an incident becomes worse."""

@@ -157,3 +157,11 @@ async def test_ticket_of_an_earlier_process_is_resolved_once(receivers):
     await receivers.read({0: cycles.pop(0)})
     receivers.restart()
     assert [*(await receivers.read(cycles)).values()] == ["Resolved"]
+
+
+async def test_end_of_an_incident_is_retried_until_slack_accepts_it(receivers):
+    bad, good, said = (failing(), queue()), (HEALTHY,), {}
+    for second, status in with_incident({0: bad, 20: bad} | dict.fromkeys((60, 360, 365, 370, 375), good)).items():
+        receivers.slack.fail = second in {360, 365}
+        said |= await receivers.read({second: status})
+    assert said == {20: "Needs attention now", 60: "Recovering", 370: "Resolved"}
