@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.alerting.play import END, GONE, RECEIVERS, MonitoringStack
+from support.alerting.play import END, GONE, RECEIVERS, MonitoringStack, is_resolution
 from support.alerting.servers import until
 
 from tools.dashboards.moments import BLIND, GITHUB
@@ -103,7 +103,7 @@ def test_receiver_that_hung_or_failed_gets_all_alerts_later(monitoring: Monitori
     begun, ended = edges(monitoring.box.came[path])
     assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun), begun
     if path == "/slack":  # an incident is resolved once, whatever its findings were
-        assert monitoring.box.came[path][-1]["text"].startswith(":white_check_mark: Resolved: ")
+        assert is_resolution(monitoring.box.came[path][-1]["text"])
     elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
         assert ended
     else:
@@ -123,7 +123,7 @@ def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
         elif "text" in body:
             for paragraph in body["text"].split("\n\n"):
                 heading = paragraph.partition("\n")[0]
-                (ended if "Resolved: " in heading else begun).append(heading)
+                (ended if is_resolution(heading) else begun).append(heading)
         else:
             for one in body["alerts"]:
                 name = f"{one['labels']['alertname']} {one['fingerprint']}"

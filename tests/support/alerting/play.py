@@ -242,10 +242,15 @@ async def blind(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -
     await asyncio.to_thread(until, ended, "the receivers get the end", monitoring.diagnostics, RESOLVED_AFTER + TIMEOUT)
 
 
+def is_resolution(slack_text: str) -> bool:
+    """Return whether a message resolves an alert, or an incident, whose heading is bold."""
+    return slack_text.startswith((":white_check_mark: Resolved: ", ":white_check_mark: *Resolved: "))
+
+
 def _all_resolved(came: Mapping[str, list[Any]]) -> bool:
     """Return whether Slack's newest message is a resolution, and the webhook has got one for every alert."""
     newest = {alert["fingerprint"]: alert["status"] for body in came["/webhook"] for alert in body["alerts"]}
-    return came["/slack"][-1]["text"].startswith(":white_check_mark: Resolved: ") and "firing" not in newest.values()
+    return is_resolution(came["/slack"][-1]["text"]) and "firing" not in newest.values()
 
 
 async def asked(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:
