@@ -11,6 +11,7 @@ from support.records.rigs import MINUTE, RecordingRig
 
 from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
+from monitor.model.request import Request, Verb
 from monitor.records.incidents.text import cause_sentence
 from monitor.reports.outage import outage
 from monitor.sim.build import Layout
@@ -124,7 +125,10 @@ async def test_mitigated_incident_follows_failover_reruns_and_lost_jobs_until_it
     [incident] = document(rig.status).overview.mitigated
     assert incident.cause == "Earlier problem: Cluster is down."
     assert f"switchover --back {failover.id}" in incident.next_step
-    await rig.run(10 * MINUTE, lambda status: status.records.incidents[0].closed)
+    await rig.run(5 * MINUTE)
+    assert rig.status.records.incidents[0].mitigated  # no job has run there yet
+    await rig.store.submit(Request("r-1", Verb.FAILBACK, "ann", rig.clock.now(), failover.id, {}))
+    await rig.run(3 * MINUTE, lambda status: status.records.incidents[0].closed)
     report = await report_of(rig, incident)
     assert ("**Resolved.**" in report, "The cause is gone" in report) == (True, True)
 
