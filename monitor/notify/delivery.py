@@ -324,6 +324,7 @@ class EventReceiver:
 
     def _note(self, updates: Sequence[AlertUpdate]) -> None:
         for one in updates:
+            # No end would ever remove a follow-up, so it is not kept.
             if one.over or is_follow_up(one.alert):
                 self._begun.pop(identity_of(one.alert.key), None)
             else:

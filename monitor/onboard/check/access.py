@@ -309,7 +309,7 @@ def _limit(area: Area, facts: ConnectionFacts, *, failover: bool) -> Row:
     )
     if facts.busy:
         # Only the runs of sentinel repositories are sampled, so the job log's requests can't be counted.
-        busy = f"about {facts.busy} requests per hour at current load, plus up to one per run for the job log"
+        busy = f"about {facts.busy} requests per hour at current load, plus roughly one per run for the job log"
         needs = f"{busy}; {needs}".rstrip("; ")
     if budget is None:
         return area.passed("hourly limit", f"no limit reported; {needs}" if needs else "no limit reported")
