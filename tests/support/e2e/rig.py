@@ -8,7 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import structlog
+from support.e2e import installations
 from support.e2e.parts import CachingStore, DirectClient, UnrenderedDaemon
+from support.truth.said import Reported
+from support.truth.witness import RECEIVERS, Witness, receivers
 
 from monitor.config import parse
 from monitor.daemon.components import Seams
@@ -97,6 +100,8 @@ class Rig:
         whole: run the daemon with the production HTTP client, store and rendering, and not with the
             cheap ones of ``parts``: for tests of metrics and pages. They take three times as long.
         options: further arguments of ``build_world``.
+        installation: ``quick-start``, ``token`` or ``planned``: the daemon has the configuration that users get, with
+            Slack's digest, PagerDuty and Alertmanager; see ``reported``. Empty for one that lists pools and sentinels.
     """
 
     folder: Path
@@ -111,24 +116,17 @@ class Rig:
     recorded: bool = False
     whole: bool = False
     options: Mapping[str, Any] = field(default_factory=dict)
+    installation: str = field(default="", kw_only=True)
 
     def __post_init__(self) -> None:
         if not structlog.is_configured():  # hours of debug logs are too expensive
             structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
         self.clock = self.make_clock()
-        self.world: World = build_world(
-            self.clock.now,
-            regions=self.regions,
-            pools=self.pools,
-            layout=self.layout,
-            interval=self.interval,
-            duration=self.duration,
-            seed=self.seed,
-            **self.options,
-        )
+        self.world: World = build_world(self.clock.now, **self._world_arguments())
         self.clock.moved.append(self.world.step)
         self.proxy = GitHubProxy(github_app(self.world))
-        (self.folder / "token").write_text(self.world.github.token)
+        (self.folder / "token").write_text(installations.token_of(self.installation, self.world))
+        self.witness = Witness(self.clock.now)
         self.settings: Settings = parse(json.dumps(self.document()), str(self.folder / "config.yaml"))
         # Crash safety of the store's file has its own tests. This store is in memory, and outlives every daemon.
         self.store = self.make_store()
@@ -137,10 +135,35 @@ class Rig:
         self._next_poll = START
         self._next_cycle = START
 
+    def _world_arguments(self) -> dict[str, Any]:
+        names = ("regions", "pools", "layout", "interval", "duration", "seed")
+        return {name: getattr(self, name) for name in names} | dict(self.options)
+
+    @property
+    def witnessed(self) -> bool:
+        """Whether ``witness`` follows the daemon's cycles, and stands in for its receivers."""
+        return bool(self.installation)
+
     def document(self) -> Mapping[str, object]:
-        """The configuration; ``changes`` replace top-level sections or, for ``defaults``, are merged into them."""
+        """The configuration. A section of ``changes`` is merged into the section of the same name."""
+        base = self._installed() if self.installation else self.listed()
+        for key, value in self.changes.items():
+            old = base.get(key)
+            base[key] = {**old, **value} if isinstance(old, dict) and isinstance(value, dict) else value
+        return base
+
+    def _installed(self) -> dict[str, object]:
+        document = installations.configuration(self.installation, START, self._world_arguments())
+        sections: Any = receivers(self.folder)
+        sections["notify"]["slack"]["digest"] = installations.DIGEST
+        sections["alertmanager"] |= document["alertmanager"]
+        # The simulated host stands for github.com, whose status page every installation reads.
+        return document | sections | {"status_page": {"url": STATUS_PAGE}}
+
+    def listed(self) -> dict[str, object]:
+        """Return a configuration that lists the world's regions and pools, and has a token and sentinels."""
         clusters = [name for names in self.regions.values() for name in names]
-        base: dict[str, object] = {
+        return {
             "github": {
                 "acme": {
                     "url": self.world.github.url,
@@ -156,10 +179,6 @@ class Rig:
             "status_page": {"url": STATUS_PAGE, "poll": "15s"},
             "store": {"sqlite": "state.db"},
         }
-        for key, value in self.changes.items():
-            old = base.get(key)
-            base[key] = {**old, **value} if isinstance(old, dict) and isinstance(value, dict) else value
-        return base
 
     def make_clock(self) -> SimClock:
         """The clock of the world and of every daemon."""
@@ -177,15 +196,35 @@ class Rig:
         """A daemon of this rig's configuration, or of another one."""
         recorder = Recorder.open(self.settings.recording, threaded=False) if self.recorded else None
         kind = Daemon if self.whole else UnrenderedDaemon
-        return kind(settings or self.settings, self.clock, store, lease, seams, recorder)
+        daemon = kind(settings or self.settings, self.clock, store, lease, seams, recorder)
+        if self.witnessed:
+            self._follow(daemon)
+        return daemon
+
+    def _follow(self, daemon: Daemon) -> None:
+        run_cycle = daemon._run_cycle
+
+        # During a switch, one call of ``cycle`` publishes several states, and users may see any of them.
+        async def run_witnessed_cycle() -> Status:
+            status = await run_cycle()
+            await daemon._components.notifier.settle()
+            self.witness.see(status)
+            return status
+
+        daemon._run_cycle = run_witnessed_cycle
+
+    async def reported(self) -> Reported:
+        """Return everything that the daemon has reported until now. Only for a rig that is ``witnessed``."""
+        return await self.witness.said(self.store)
 
     def seams(self, proxy: AsgiApp | None = None) -> Seams:
         """Return the clients of the simulated world; GitHub is reached through ``proxy`` if given."""
         github, page, kube = proxy or self.proxy, status_app(self.world), kube_apps(self.world)
         client = HttpClient if self.whole else DirectClient
+        apps = {STATUS_PAGE: page} | ({RECEIVERS: self.witness.receive} if self.witnessed else {})
         return Seams(
             kube=lambda access, timing: InProcessKube(kube[access.name], timeout=timing.request_timeout),
-            http=lambda url, timeout, _: client(url, timeout=timeout, app=page if url == STATUS_PAGE else github),
+            http=lambda url, timeout, _: client(url, timeout=timeout, app=apps.get(url, github)),
         )
 
     def crash(self) -> None:

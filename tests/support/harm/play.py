@@ -1,5 +1,6 @@
 """Play a scenario with and without the daemon, on the same jobs, and judge both of its promises."""
 
+import json
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -7,7 +8,7 @@ from fnmatch import fnmatch
 from functools import partial
 from pathlib import Path
 
-from support.e2e.parts import DirectClient, NoForecasts
+from support.e2e.parts import NoForecasts
 from support.e2e.play import ScenarioRig, happen, play, run_until
 from support.e2e.rig import START
 from support.harm.exemptions import exemptions
@@ -16,12 +17,12 @@ from support.job_log.judge import RealJobs, judge_log
 from support.truth.happened import ActualEvents, Chronicle
 from support.truth.judge import contradictions
 from support.truth.recording import keep
-from support.truth.said import Reported
-from support.truth.witness import RECEIVERS, Witness, receivers
+from support.truth.witness import receivers
 
+from monitor.config import parse
 from monitor.config.units import parse_duration
-from monitor.daemon.components import Seams
 from monitor.demo.scenario import Scenario
+from monitor.demo.scenario.schema import laid_over
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
 from monitor.sim.jobs import Job
@@ -36,47 +37,32 @@ _HARMLESS = frozenset({"assignment_race"})
 class LoggedRig(ScenarioRig):
     """A scenario's rig with a log of its jobs, and a record of what the daemon reports."""
 
+    witnessed = True
+
     def __post_init__(self) -> None:
-        self.witness = Witness(lambda: self.clock.now())  # noqa: PLW0108 - the clock does not exist yet
         super().__post_init__()
         self.log = JobLog(self.world)
         self.real_jobs = RealJobs(self.world)
-        listed = self.document()["github"]["acme"].get("sentinel_repositories", ())
-        self._chronicle = Chronicle(self.world, self.settings.fleet, listed)
+        self.judged = self.settings.fleet
+        if self.installation:  # the judges know the world's pools and regions, whatever the daemon was told
+            listed = laid_over(self.listed(), self.fleet) | {"defaults": self.document().get("defaults", {})}
+            self.judged = parse(json.dumps(listed), str(self.folder / "config.yaml")).fleet
+        sentinels = [
+            name for one in self.document()["github"].values() for name in one.get("sentinel_repositories", ())
+        ]
+        self._chronicle = Chronicle(self.world, self.judged, sentinels)
 
     def document(self) -> Mapping[str, object]:
         return {**receivers(self.folder), **super().document()}
-
-    def seams(self, proxy=None) -> Seams:
-        others, witness = super().seams(proxy), DirectClient(RECEIVERS, timeout=10.0, app=self.witness.receive)
-        return Seams(others.kube, lambda url, *more: witness if url == RECEIVERS else others.http(url, *more))
-
-    def make_daemon(self, *parts, **more):
-        daemon = super().make_daemon(*parts, **more)
-        run_cycle = daemon._run_cycle
-
-        # During a switch, one call of ``cycle`` publishes several states, and users may see any of them.
-        async def run_witnessed_cycle() -> Status:
-            status = await run_cycle()
-            await daemon._components.notifier.settle()
-            self.witness.see(status)
-            return status
-
-        daemon._run_cycle = run_witnessed_cycle
-        return daemon
 
     async def cycle(self) -> Status:
         status = await super().cycle()
         self._chronicle.look()
         return status
 
-    async def reported(self) -> Reported:
-        """Return everything that the daemon has reported until now."""
-        return await self.witness.said(self.store)
-
     def happened(self, commands: int = 0) -> ActualEvents:
         """Return what has happened until now, with the number of the operator's ``commands``."""
-        return self._chronicle.events(self.log.waits(list(self.settings.fleet.pools)), commands)
+        return self._chronicle.events(self.log.waits(list(self.judged.pools)), commands)
 
 
 class RigWithoutForecasts(LoggedRig):
@@ -108,7 +94,7 @@ async def compare_played(
     """Continue a scenario that was played to its end, and compare it with a play without the daemon."""
     NoForecasts.given_to(rig.daemon)
     await run_until(rig, rig.clock.now() + AFTERMATH, look)
-    alone, fleet = await _without_daemon(scenario, rig), rig.settings.fleet
+    alone, fleet = await _without_daemon(scenario, rig), rig.judged
     may_repeat = partial(_may_repeat, scenario.fleet.config.get("automation", {}))
     exempt = exemptions(fleet, scenario.events, START + parse_duration(scenario.settle))
     harm = harm_by_pool(rig.log, alone, list(fleet.pools), exempt, may_repeat)
