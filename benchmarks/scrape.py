@@ -1,4 +1,4 @@
-"""How large a scrape of a large fleet is and how long it takes; it was rendered when the cycle ended."""
+"""How large a scrape of a large fleet is and how long it takes, once the cycle's first scrape has rendered it."""
 
 import asyncio
 import http.client
@@ -27,7 +27,7 @@ async def run() -> None:
         (
             f"median (least-most) of {SCRAPES} scrapes over one connection to a daemon in a process of its own",
             (
-                "rendering, once a cycle and off the event loop, both formats and both encodings: "
+                "rendering, at most once a cycle and off the event loop, both formats and both encodings: "
                 f"{spread(about['render'], 0)} ms"
             ),
         ),

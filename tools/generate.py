@@ -86,6 +86,9 @@ Metrics are served at `/metrics` in the Prometheus text and OpenMetrics formats.
 Unknown values are omitted rather than reported as zero. The endpoint returns 503 if cycles have stopped. Numeric enum
 values are stable across releases.
 
+The first scrape after a cycle renders the metrics, and later ones get the same bytes. With more than 5,000 series, a
+scrape lets a running cycle finish first, and waits for it for 4 seconds at most.
+
 Every replica exports every metric, so aggregate with `max by (...)`. A follower's health and decision values may differ
 from the leader's. The [recording rules](alerts.md#arc-monitor-recorded) select the leader's values.
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import threading
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -15,7 +16,7 @@ from monitor.daemon.coverage import Coverage
 from monitor.daemon.cycle import Cycle
 from monitor.daemon.job_lookup import JobLookup
 from monitor.daemon.schedule import JITTER
-from monitor.metrics import render
+from monitor.metrics.on_scrape import MetricsOnScrape
 from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
@@ -32,7 +33,7 @@ from monitor.status.build import packed
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
 from monitor.system.tracing import scope
-from monitor.web.publisher import Exposition, Publisher, Summary, summary
+from monitor.web.publisher import Publisher, Summary, summary
 
 log = structlog.get_logger(__name__)
 
@@ -91,6 +92,7 @@ class Daemon:
         self._job_log_step: asyncio.Task[None] | None = None
         self._status: Status | None = None
         self._cycling = asyncio.Lock()
+        self._between_cycles = threading.Event()
         self._stopping = False
         self._cycle_started_at: float | None = None
         self._run = f"{int(clock.now()):x}"
@@ -246,11 +248,13 @@ class Daemon:
 
     async def _run_cycle(self) -> Status:
         self._cycle_started_at = self._clock.now()
+        self._between_cycles.clear()
         try:
             with scope("cycle", "cycle", f"{self._run}.{next(self._cycles)}"):
                 return await self._cycle.run(self._components.probes.jobs.clusters)
         finally:
             self._cycle_started_at = None
+            self._between_cycles.set()
 
     async def follow_up(self) -> None:
         """Do both kinds of work beside the cycle in turn, for a caller without a ``Schedule``."""
@@ -367,8 +371,9 @@ class Daemon:
         self._cycle.config = replace(self._cycle.config, differs=lasting)
 
     async def _publish(self, status: Status) -> None:
-        rendered, data, status_summary = await asyncio.to_thread(_render, status)
-        self.publisher.publish(status, data, rendered, self._clock.now(), status_summary)
+        data, status_summary = await asyncio.to_thread(_render, status)
+        metrics = MetricsOnScrape(status, self._between_cycles)
+        self.publisher.publish(status, data, metrics, self._clock.now(), status_summary)
         await self._store_document(status, data)
 
     async def _store_document(self, status: Status, data: bytes) -> None:
@@ -384,9 +389,9 @@ class Daemon:
             self._cycle.store_took(None, self._clock.now() - began)
 
 
-def _render(status: Status) -> tuple[Exposition, bytes, Summary]:
-    """Return the metrics, the packed status document and the summary."""
-    return render(status), packed(status), summary(status)
+def _render(status: Status) -> tuple[bytes, Summary]:
+    """Return the packed status document and the summary."""
+    return packed(status), summary(status)
 
 
 def log_warnings(settings: Settings) -> None:

@@ -3,6 +3,7 @@
 Each module has one family: its definitions, and the function that returns its samples.
 """
 
+from collections.abc import Callable
 from itertools import chain
 from types import ModuleType
 
@@ -34,9 +35,12 @@ def samples(status: Status) -> Samples:
     yield from chain.from_iterable(family.samples(status) for family in FAMILIES.values())
 
 
-def render(status: Status) -> Rendered:
-    """Return one cycle's metrics as bytes. This is slow for a large fleet, so call it off the event loop."""
-    return rendered(METRICS, samples(status))
+def render(status: Status, pause: Callable[[], None] = lambda: None) -> Rendered:
+    """Return one cycle's metrics as bytes.
+
+    This is slow for a large fleet, so call it off the event loop. It then calls ``pause`` between parts of the work.
+    """
+    return rendered(METRICS, samples(status), pause)
 
 
 __all__ = ["FAMILIES", "METRICS", "Kind", "Metric", "Rendered", "metrics_of", "render", "samples"]

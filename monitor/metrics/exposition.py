@@ -74,6 +74,9 @@ def histogram(name: str, text: str, *labels: str, buckets: tuple[float, ...]) ->
 _LEVEL: Final = 1
 """Level 9 takes 40 times as long, for a result that is a tenth smaller."""
 
+BATCH: Final = 5000
+"""Samples that take about 25 ms. Fewer are rendered without a pause."""
+
 _EOF = b"# EOF\n"
 
 # The library has no types for these. Most values are 0 or 1.
@@ -108,21 +111,32 @@ class Rendered:
 
 def expose(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Rendered:
     """Return both formats; a metric without samples is left out."""
-    return _rendered(metrics, samples, b"", b"")
+    return _rendered(metrics, samples, b"", b"", lambda: None)
 
 
-def rendered(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Rendered:
-    """Return both formats, with the process's own CPU and memory added."""
-    return _rendered(metrics, samples, _encode(_process), _encode_openmetrics(_process).removesuffix(_EOF))
+def rendered(metrics: Sequence[Metric], samples: Iterable[Sample], pause: Callable[[], None]) -> Rendered:
+    """Return both formats, with the process's own CPU and memory added. ``pause`` is called between batches."""
+    return _rendered(metrics, samples, _encode(_process), _encode_openmetrics(_process).removesuffix(_EOF), pause)
 
 
-def _rendered(metrics: Sequence[Metric], samples: Iterable[Sample], more: bytes, more_openmetrics: bytes) -> Rendered:
+def _rendered(
+    metrics: Sequence[Metric],
+    samples: Iterable[Sample],
+    more: bytes,
+    more_openmetrics: bytes,
+    pause: Callable[[], None],
+) -> Rendered:
     by_name: defaultdict[str, list[Sample]] = defaultdict(list)
-    for sample in samples:
+    count = 0
+    for count, sample in enumerate(samples, 1):
         by_name[sample[0].name].append(sample)
+        if count % BATCH == 0:
+            pause()
     text: list[bytes] = []
     openmetrics: list[bytes] = []
     for metric in metrics:
+        if count >= BATCH:
+            pause()
         if metric.name in by_name:
             lines = (_histogram if metric.kind is Kind.HISTOGRAM else _lines)(metric, by_name[metric.name]).encode()
             heading, heading_openmetrics = _headings(metric)

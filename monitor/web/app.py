@@ -237,6 +237,7 @@ class _Pages:
         self.store = store
         self.description = msgspec.json.encode(openapi())
         self.acts = acts
+        self.rendering = asyncio.Lock()
         self.shell = Shell(acts=acts, explains=explains, has_history=store is not None)
 
     async def page(self, _: Request) -> Response:
@@ -268,16 +269,20 @@ class _Pages:
         return _html(await asyncio.to_thread(self.shell.incident, name, text, waiting))
 
     async def metrics(self, request: Request) -> Response:
-        """Return the newest cycle's metrics, rendered at its end; 503 if they are stale."""
-        published = self.publisher.newest
-        if published is None:
-            return PlainTextResponse(NOT_YET, 503)
-        if reason := self._stale(published):
-            return PlainTextResponse(reason, 503)
+        """Return the newest cycle's metrics, which its first scrape renders; 503 if they are stale."""
+        openmetrics = accepts(request.headers.get("accept", ""), OPENMETRICS)
+        # Scrapes wait here and not in threads, because the cycle needs a free thread of the same pool.
+        async with self.rendering:
+            published = self.publisher.newest
+            if published is None:
+                return PlainTextResponse(NOT_YET, 503)
+            if reason := self._stale(published):
+                return PlainTextResponse(reason, 503)
+            metrics = published.metrics
+            packed = await asyncio.to_thread(lambda: metrics.openmetrics_gzip if openmetrics else metrics.text_gzip)
         headers = {"Cache-Control": "no-store", "Vary": "Accept, Accept-Encoding"}
-        if accepts(request.headers.get("accept", ""), OPENMETRICS):
-            return _from_gzip(published.metrics.openmetrics_gzip, request, headers, CONTENT_TYPE_OPENMETRICS)
-        return _from_gzip(published.metrics.text_gzip, request, headers, CONTENT_TYPE_PLAIN_0_0_4)
+        media_type = CONTENT_TYPE_OPENMETRICS if openmetrics else CONTENT_TYPE_PLAIN_0_0_4
+        return _from_gzip(packed, request, headers, media_type)
 
     async def healthz(self, _: Request) -> Response:
         """Return 200 while cycles end in time; otherwise a restart may help."""

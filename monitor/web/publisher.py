@@ -113,7 +113,7 @@ def with_commands(text: str) -> str:
 
 
 class Exposition(Protocol):
-    """The metrics of one cycle, rendered in both formats."""
+    """The metrics of one cycle in both formats. The first access may render them, which is slow for a large fleet."""
 
     @property
     def text_gzip(self) -> bytes:
@@ -126,7 +126,7 @@ class Exposition(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Published:
-    """One cycle's results, without the status itself, which would need most of the memory for a large fleet.
+    """One cycle's results. Only ``metrics`` may hold the status itself, which is most of a large fleet's memory.
 
     Attributes:
         version: increases by one with each cycle; used in the ETag and in events.

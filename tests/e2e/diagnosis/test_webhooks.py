@@ -1,6 +1,6 @@
 """The daemon with webhooks: deliveries about started and queued jobs count as evidence."""
 
-import json
+import gzip
 from pathlib import Path
 
 import pytest
@@ -46,5 +46,5 @@ async def test_jobs_that_wait_anywhere_are_seen_without_sentinels(tmp_path: Path
     queue = rig.status.snapshot.github["acme"].queue
     assert queue is not None
     assert queue["linux"].count == 1
-    assert "webhook_deliveries_total" in json.dumps(rig.daemon.publisher.newest.metrics.text.decode())  # type: ignore[union-attr]
+    assert "webhook_deliveries_total" in gzip.decompress(rig.daemon.publisher.newest.metrics.text_gzip).decode()  # type: ignore[union-attr]
     await rig.daemon.stop()
