@@ -11,7 +11,7 @@ from monitor.sim.kube_objects import NODE_GRACE_SECONDS, deployment_status
 from monitor.sim.listener import Listener
 from monitor.sim.loglines import ListenerTexts
 from monitor.sim.nodes import NodePool, NodesPart
-from monitor.sim.runner import EphemeralRunner
+from monitor.sim.runner import EphemeralRunner, WaitDetails
 from monitor.sim.scale_set import RunnerScaleSet
 from monitor.sim.timeline import Timeline
 
@@ -45,6 +45,10 @@ class Arc:
         powered_off: the whole cluster has no power.
         runners_stuck: why runner pods don't start (``Unschedulable``, ``ImagePullBackOff``); empty if they do.
         sets_stuck: the same for single scale sets, by name.
+        wait_details: what the kubelet reports about the pods of those scale sets, if more than the reason.
+        runner_defects: what a started runner does instead of connecting, by scale set; the empty name is for all.
+        pods_to_reject: number of the next runner pods that the kubelet rejects.
+        runners_to_keep: number of the next runners that stay without a pod after their job (ARC#4136).
         runners_failing: runner pods start, and fail two seconds later.
         failing_init_container: name of an init container that fails in every runner pod; empty if none does.
         runners_exit_after: seconds after which runners exit with 0 without having connected; None if they work.
@@ -95,6 +99,10 @@ class Arc:
         self.powered_off = False
         self.runners_stuck = ""
         self.sets_stuck: dict[str, str] = {}
+        self.wait_details: dict[str, WaitDetails] = {}
+        self.runner_defects: dict[str, Callable[[EphemeralRunner], None]] = {}
+        self.pods_to_reject = 0
+        self.runners_to_keep = 0
         self.runners_failing = False
         self.failing_init_container = ""
         self.runners_exit_after: float | None = None

@@ -41,6 +41,9 @@ class Behaviour:
             as ``Running``.
         marks_outdated: a runner whose version GitHub refuses (exit code 7) makes its scale set ``Outdated``; otherwise
             it counts as another failed pod.
+        checks_exit: a runner that exits with 0 while it is still registered at GitHub counts as a failed pod; otherwise
+            ARC takes it as finished, and creates another runner.
+        replaces_rejected: a pod that failed without a container counts as a failed pod; otherwise ARC waits for it.
         parks_listener: the listener of an outdated scale set stays, without a pod; otherwise it is deleted.
     """
 
@@ -53,13 +56,17 @@ class Behaviour:
     spares_busy_pods: bool = True
     marks_finished: bool = True
     marks_outdated: bool = False
+    checks_exit: bool = True
+    replaces_rejected: bool = False
     parks_listener: bool = False
 
 
 CHANGES: tuple[tuple[tuple[int, ...], str, Mapping[str, object]], ...] = (
     ((0, 12), "ARC#4059", {"gives_up": False, "backs_off": True}),
+    ((0, 12, 1), "ARC#4142", {"checks_exit": False}),
     ((0, 13), "ARC#4239", {"marks_finished": False}),
     ((0, 13, 1), "ARC#4305", {"retries_quota": True}),
+    ((0, 13, 1), "ARC#4336", {"replaces_rejected": True}),
     ((0, 14), "ARC#4404", {"marks_outdated": True}),
     ((0, 15), "ARC#4516, 8ee0f289", {"has_strategy": False}),
     ((0, 15), "ARC#4557", {"counts_runners": False}),

@@ -13,12 +13,21 @@ from monitor.sim.cluster import KubeCluster
 from monitor.sim.timeline import Action, Timeline, rfc3339
 
 
+def retry_seconds(failures: int) -> float:
+    """Return how long controller-runtime waits after this many errors in a row: 5 ms, doubled up to 1,000 s.
+
+    So an error that persists is logged again after about 1, 3, 5, 11 and 22 minutes.
+    """
+    return min(0.005 * 2.0 ** min(failures - 1, 20), 1000.0)
+
+
 class ControllerProcess:
     """The controller of one cluster.
 
     Attributes:
         seconds_per_pod: how long it takes to get to the next runner that needs a pod; 0 if it keeps up.
         pod_refusal: the API server's error for every new runner pod; empty if it accepts them.
+        secret_refusal: the API server's error for the Secret of every new runner; empty if it accepts them.
         missing_secret: name of the scale sets' GitHub secret if that does not exist; else empty.
     """
 
@@ -29,6 +38,7 @@ class ControllerProcess:
         self._queue: deque[Action] = deque()
         self.seconds_per_pod = 0.0
         self.pod_refusal = ""
+        self.secret_refusal = ""
         self.missing_secret = ""
 
     def enqueue(self, work: Action) -> None:
@@ -48,6 +58,18 @@ class ControllerProcess:
         fields = {kind.lower(): {"name": name, "namespace": namespace}, **({"error": error} if error else {})}
         level, now = "ERROR" if error else "INFO", rfc3339(self._timeline.now)
         self.log(f"{now}\t{level}\t{kind}\t{message}\t{json.dumps(fields)}")
+
+    def log_returned(self, kind: str, namespace: str, name: str, error: str) -> None:
+        """Log an error that a reconciler returned. controller-runtime writes it, with the kind in camel case."""
+        about = {"name": name, "namespace": namespace}
+        fields = {
+            "controller": kind.lower(),
+            "controllerGroup": kube_objects.GROUP,
+            "controllerKind": kind,
+            kind: about,
+        }
+        fields |= {"namespace": namespace, "name": name, "error": error}
+        self.log(f"{rfc3339(self._timeline.now)}\tERROR\tReconciler error\t{json.dumps(fields)}")
 
     def log(self, line: str) -> None:
         """Add a line to the log."""

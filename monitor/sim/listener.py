@@ -131,6 +131,20 @@ class Listener:
         self.evicted = True
         self._stop()
 
+    def hold_in_deletion(self, finalizer: str) -> None:
+        """Delete the pod, which a finalizer keeps after its container has exited. ARC can't create the next one."""
+        if not self.uid:
+            return
+        self._life += 1
+        self.evicted = True
+        self._close_session()
+        self._end_beats()
+        now = self.arc.timeline.now
+        self.arc.cluster.log(self.uid).write(now, self.texts.fatal(now, self.texts.shutdown()))
+        self._status("Failed", {"terminated": terminated(1, "Error", self._started_at, now)})
+        held = {"deletionTimestamp": rfc3339(now), "finalizers": [finalizer]}
+        self.arc.cluster.patch("pods", self.arc.namespace, self.name, metadata=held)
+
     def switch_off(self) -> None:
         """Delete the pod until ``wake_up``, as ARC does since 0.15.0 when the runners are outdated."""
         self.evict()
@@ -358,7 +372,7 @@ class Listener:
     def reconcile(self) -> None:
         """Replace a failed or missing pod, as the controller does after it starts."""
         pod = self.arc.cluster.get("pods", self.arc.namespace, self.name)
-        if pod is not None and pod["status"]["phase"] == "Failed":
+        if pod is not None and pod["status"]["phase"] == "Failed" and "finalizers" not in pod["metadata"]:
             self._delete_pod()
         self._make_pod()
 

@@ -3,13 +3,15 @@
 The order of the changes to its two objects, and the seconds between them, follow recordings of ARC 0.14.2.
 """
 
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING
 
-from monitor.sim import kube_objects
+from monitor.sim import kube_objects, runner_log
 from monitor.sim.arc_objects import RUNNER
+from monitor.sim.controller import retry_seconds
 from monitor.sim.job_pod import PREPARE_SECONDS, PendingJobPod
 from monitor.sim.jobs import Job
 from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS, Json
@@ -34,6 +36,9 @@ _SCHEDULER = "default-scheduler"
 _BACKOFF_SECONDS = (0.0, 5.0, 10.0, 20.0, 40.0, 80.0)
 """ARC's ``failedRunnerBackoff``: seconds before the next pod, by the number of those that failed."""
 _MOST_FAILURES = 5
+_WARNING_SECONDS = 30.0
+"""Seconds after which the kubelet repeats its Event about a container that can't start."""
+_CANCELLATION_SECONDS = 10.0
 _QUOTA_RETRY_SECONDS = 30.0
 _QUOTA_PATIENCE_SECONDS = 600.0
 """ARC tries to create a pod above the quota every 30 s, and replaces the EphemeralRunner after 10 minutes."""
@@ -57,6 +62,21 @@ class LostJobEnd:
             raise ValueError("conclusion must be failure or cancelled")
 
 
+@dataclass(frozen=True, slots=True)
+class WaitDetails:
+    """What the kubelet reports about a container that can't start, beside the reason.
+
+    Attributes:
+        message: in the container's status.
+        warning: the message of its Event.
+        init_container: name of the init container that can't start; empty if it is the runner's container.
+    """
+
+    message: str
+    warning: str
+    init_container: str = ""
+
+
 FAILS_AT_ONCE = LostJobEnd()
 FAILS_SILENTLY = LostJobEnd(silent=True)
 
@@ -71,6 +91,8 @@ class EphemeralRunner:
         left_over: its pod and registration were removed, but ARC still counts it as running.
         node_lost: its node does not respond, so nothing about it changes any more.
         crash_loops: its container was killed and keeps failing, while its pod stays Running.
+        defective: it has met one of ``Arc.runner_defects``, and so doesn't connect.
+        rejected: the kubelet has rejected its pod, and ARC waits for that pod for ever.
         job_pod: the pod of its job, if that could not start at once.
     """
 
@@ -84,6 +106,8 @@ class EphemeralRunner:
         self.left_over = False
         self.node_lost = False
         self.crash_loops = False
+        self.defective = False
+        self.rejected = False
         self.job_pod: PendingJobPod | None = None
         self._gone = False
         self._lost = False
@@ -92,7 +116,9 @@ class EphemeralRunner:
         self._node = "node-1"
         self._scheduled_at: float | None = None
         self._pulls = False
+        self._retries = 0
         self._failures: dict[str, str | bool] = {}
+        self._sidecars: dict[str, Json] = {}
         self._created_at = self.arc.timeline.now
         registered.on_job = self._begin
         registered.on_end = self._end
@@ -119,7 +145,7 @@ class EphemeralRunner:
     @property
     def needs_node(self) -> bool:
         """Whether its pod exists and has not ended."""
-        return self.phase in {"Pending", "Running"} and not self._gone and self.has_pod
+        return self.phase in {"Pending", "Running"} and not (self._gone or self.rejected) and self.has_pod
 
     def bind(self, node: str, pull_seconds: float) -> None:
         """Place its pod on an autoscaled node, which has the image after the given simulated seconds."""
@@ -143,7 +169,7 @@ class EphemeralRunner:
 
     def start(self) -> None:
         """Start the pod; depending on the cluster's faults it stays pending, or fails soon."""
-        if self.phase != "Pending" or not self.has_pod or self.node_lost:
+        if self.phase != "Pending" or not self.has_pod or self.node_lost or self.rejected:
             return
         if self.arc.nodes is not None and self._scheduled_at is None:
             self._ask_for_node(self.arc.nodes)
@@ -166,9 +192,14 @@ class EphemeralRunner:
             return
         self.event("Started", f"Started container {RUNNER}")
         self.phase, self._started_at = "Running", now
-        running = kube_objects.container_status(RUNNER, image, {"running": {"startedAt": rfc3339(now)}})
+        state = {"running": {"startedAt": rfc3339(now)}}
+        self._sidecars = {
+            sidecar["name"]: kube_objects.container_status(sidecar["name"], sidecar["image"], state)
+            for sidecar in self._resource["spec"]["spec"]["containers"][1:]
+        }
         conditions = kube_objects.pod_conditions(ready=True, at=now, scheduled_at=self._scheduled_at)
-        self._pod_status(phase="Running", conditions=conditions, containerStatuses=[running])
+        self._pod_status(phase="Running", conditions=conditions, containerStatuses=self._containers(state))
+        self._finish_init_containers()
         self._status(phase=self.arc.behaviour.idle_phase, ready=True)
         self.scale_set.count()
         if self.arc.runners_failing:
@@ -177,8 +208,95 @@ class EphemeralRunner:
         if self.arc.runners_exit_after is not None:
             self._while_alive(self.arc.runners_exit_after, self._exit_unused)
             return
+        defect = self.arc.runner_defects.get(self.scale_set.name) or self.arc.runner_defects.get("")
+        self.defective = defect is not None
+        if defect is not None:
+            defect(self)
+            return
         self.registered.deaf = self.arc.runners_deaf
         self.connect()
+
+    def _containers(self, state: Json) -> list[Json]:
+        """Return the statuses of the pod's containers, sorted by name as the kubelet does, for the runner's state."""
+        own = kube_objects.container_status(RUNNER, self.scale_set.runner_image, state)
+        return sorted((own, *self._sidecars.values()), key=lambda status: status["name"]) if self._sidecars else [own]
+
+    def _finish_init_containers(self) -> None:
+        """Show an init container that could not start before as completed."""
+        pod, now = self._pod(), self.arc.timeline.now
+        if pod is not None and (waited := pod["status"].get("initContainerStatuses")):
+            done = {"terminated": kube_objects.terminated(0, "Completed", now, now)}
+            self._pod_status(initContainerStatuses=[{**init, "state": done} for init in waited])
+
+    def write_log(self, lines: Iterable[str]) -> None:
+        """Add lines to the log of its container, if its pod exists."""
+        if (pod := self._pod()) is not None:
+            log, now = self.arc.cluster.log(pod["metadata"]["uid"]), self.arc.timeline.now
+            for line in lines:
+                log.write(now, runner_log.stamped(now, line))
+
+    def stay_offline(self, lines: Sequence[str], every: float = 0.0) -> None:
+        """Log these lines instead of connecting: once, or again after ``every`` simulated seconds."""
+        self.write_log(lines)
+        if every:
+            self._while_alive(every, partial(self.stay_offline, lines, every))
+
+    def exit_with_error(self, lines: Sequence[str], after: float) -> None:
+        """Log these lines in ``after`` simulated seconds, and exit with 0 while still registered at GitHub."""
+
+        def exits() -> None:
+            self.write_log(lines)
+            self._exit(0, "Completed")
+            self._later(_EXIT_SECONDS, self._pod_failed if self.arc.behaviour.checks_exit else self._exit_unused)
+
+        self._while_alive(after, exits)
+
+    def lose_sidecar(self, container: str, patience: float) -> None:
+        """Let a sidecar exit with 1. The runner's start script waits for it, and fails after ``patience`` seconds."""
+        if (pod := self._pod()) is None:
+            return
+        now, image = self.arc.timeline.now, self._sidecars.get(container, {}).get("image", container)
+        ended = {"terminated": kube_objects.terminated(1, "Error", now, now)}
+        self._sidecars[container] = kube_objects.container_status(container, image, ended)
+        self._pod_status(
+            conditions=kube_objects.ended_conditions(pod, "ContainersNotReady", now),
+            containerStatuses=self._containers({"running": {"startedAt": rfc3339(self._started_at)}}),
+        )
+        self._status(ready=False)
+
+        def gives_up() -> None:
+            self.write_log(runner_log.NO_DOCKER)
+            self._exit(1, "Error", phase="Failed")
+            self._later(_EXIT_SECONDS, self._pod_failed)
+
+        self._while_alive(patience, gives_up)
+
+    def hang_in_cancellation(self, forgotten_after: float) -> None:
+        """Never finish the cancellation of its job. GitHub ends the job and forgets the runner, whose pod runs on."""
+        github, job = self.arc.github, self.registered.job
+        if job is None:
+            return
+        self._lost = True  # its job makes no more progress
+        self.registered.on_end = partial(github.remove_runner, self.registered)
+        self.arc.timeline.after(forgotten_after, partial(github.end_job, job, "cancelled"))
+
+        def repeat() -> None:
+            self.write_log(runner_log.CANCELLATION)
+            self._later(_CANCELLATION_SECONDS, repeat)
+
+        repeat()
+
+    def fail_for_good(self) -> None:
+        """Become Failed, as after six failed pods up to ARC 0.11."""
+        self._delete_pod()
+        self._status(failures={f"{self.name}-pod-{number}": True for number in range(_MOST_FAILURES + 1)})
+        self._fail("TooManyPodFailures", "Pod has failed to start more than 5 times: ")
+
+    def delete_by_hand(self) -> None:
+        """Do what ``kubectl delete ephemeralrunner`` does. ARC creates another runner if it needs one."""
+        if self.registered.job is not None:
+            self.arc.github.end_job(self.registered.job, "cancelled")
+        self._replace()
 
     def _fail_init(self, container: str) -> None:
         """Let an init container exit with 1, which fails the pod."""
@@ -201,7 +319,7 @@ class EphemeralRunner:
 
     def connect(self) -> None:
         """Connect to GitHub once its pod runs, unless the cluster can't reach it."""
-        dead = self.node_lost or self.crash_loops
+        dead = self.node_lost or self.crash_loops or self.defective or self._had_job
         if self.phase == "Running" and not (self.arc.egress_lost or self.registered.online or dead):
             self.arc.github.connect_runner(self.registered)
 
@@ -437,9 +555,7 @@ class EphemeralRunner:
         state = kube_objects.terminated(code, container_reason, self._started_at, now)
         self._pod_status(
             conditions=kube_objects.ended_conditions(pod, "PodFailed" if code else "PodCompleted", now),
-            containerStatuses=[
-                kube_objects.container_status(RUNNER, self.scale_set.runner_image, {"terminated": state})
-            ],
+            containerStatuses=self._containers({"terminated": state}),
             **status,
         )
 
@@ -466,6 +582,12 @@ class EphemeralRunner:
             self._log("Failed to create the pod", refusal)
             self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
+        if refusal := self.arc.controller.secret_refusal:
+            error = f"failed to create secret: failed to create jit secret: {refusal}"
+            self.arc.controller.log_returned("EphemeralRunner", self.scale_set.namespace, self.name, error)
+            self._retries += 1
+            self._while_alive(retry_seconds(self._retries), self._create_pod)
+            return
         if self._over_quota():
             error = f'pods "{self.name}" is forbidden: exceeded quota: runners'
             self._log("Failed to create pod resource for ephemeral runner.", error)
@@ -479,6 +601,10 @@ class EphemeralRunner:
         self.phase = "Pending"
         self._scheduled_at = None
         self.arc.cluster.put("pods", {**self.arc.objects.runner_pod(self._resource), "status": {"phase": "Pending"}})
+        if self.arc.pods_to_reject > 0:
+            self.arc.pods_to_reject -= 1
+            self._reject_at_node()
+            return
         if self.arc.nodes is not None:
             self._ask_for_node(self.arc.nodes)
             return
@@ -490,6 +616,19 @@ class EphemeralRunner:
         else:
             self._schedule()
         self._later(self._start_seconds(), self.start)
+
+    def _reject_at_node(self) -> None:
+        """Fail the pod without a container, as a kubelet does that has less room than the scheduler assumed."""
+        why = "Node didn't have enough resource: cpu, requested: 2000, used: 14350, capacity: 15890"
+        self.arc.cluster.patch("pods", self.scale_set.namespace, self.name, spec={"nodeName": self._node})
+        self._report_node()
+        started = rfc3339(self.arc.timeline.now)
+        self._pod_status(phase="Failed", reason="OutOfcpu", message=f"Pod was rejected: {why}", startTime=started)
+        self.event("OutOfcpu", why, kind="Warning")
+        if self.arc.behaviour.replaces_rejected:
+            self._later(_EXIT_SECONDS, self._pod_failed)
+        else:
+            self.rejected = True
 
     @property
     def _stuck(self) -> str:
@@ -515,13 +654,10 @@ class EphemeralRunner:
 
     def _pod_failed(self) -> None:
         """Delete the failed pod, count it, and try again; ``status.phase`` stays as it is meanwhile."""
-        cluster, namespace, behaviour = self.arc.cluster, self.scale_set.namespace, self.arc.behaviour
-        pod = cluster.get("pods", namespace, self.name)
-        if pod is None:
+        if not self.has_pod:
             return
-        cluster.delete("pods", namespace, self.name)
-        self._failures[pod["metadata"]["uid"]] = rfc3339(self.arc.timeline.now) if behaviour.backs_off else True
-        self._status(ready=False, failures=dict(self._failures))
+        self._count_failure()
+        behaviour = self.arc.behaviour
         if len(self._failures) <= _MOST_FAILURES:
             wait = _BACKOFF_SECONDS[len(self._failures)] if behaviour.backs_off else 0.0
             self._while_alive(wait, self._create_pod)
@@ -529,6 +665,14 @@ class EphemeralRunner:
             self._fail("TooManyPodFailures", "Pod has failed to start more than 5 times: ")
         else:
             self._replace()
+
+    def _count_failure(self) -> None:
+        """Delete the pod, and add it to the failures in the status."""
+        if (pod := self._pod()) is not None:
+            self._delete_pod()
+            at = rfc3339(self.arc.timeline.now) if self.arc.behaviour.backs_off else True
+            self._failures[pod["metadata"]["uid"]] = at
+            self._status(ready=False, failures=dict(self._failures))
 
     def _replace(self) -> None:
         self.remove()
@@ -544,6 +688,10 @@ class EphemeralRunner:
             self.scale_set.reconcile()
             self.scale_set.count()
             return
+        if self.arc.runners_to_keep > 0 and self._had_job:
+            self.arc.runners_to_keep -= 1
+            self._stay_without_pod(reason)
+            return
         self.phase = "Succeeded"
         self.arc.github.remove_runner(self.registered)
         self._exit(0, reason)  # the pod's phase is still Running
@@ -551,6 +699,13 @@ class EphemeralRunner:
             self._status(phase="Succeeded", ready=False)
         self.scale_set.count()
         self._later(_EXIT_SECONDS, self.delete)
+
+    def _stay_without_pod(self, reason: str) -> None:
+        """Exit with 0 before GitHub has removed the runner. ARC 0.12.0 counts a failure, and never looks again."""
+        self.left_over, self.registered.online = True, False
+        self._exit(0, reason)
+        self._later(_EXIT_SECONDS, self._count_failure)
+        self.arc.timeline.after(3 * _EXIT_SECONDS, partial(self.arc.github.remove_runner, self.registered))
 
     def _fail(self, reason: str, message: str) -> None:
         self.phase = "Failed"
@@ -612,10 +767,23 @@ class EphemeralRunner:
         else:
             if self._scheduled_at is None:
                 self._schedule()
-            waiting = kube_objects.container_status(
-                RUNNER, self.scale_set.runner_image, {"waiting": {"reason": reason}}
-            )
-            self._pod_status(phase="Pending", containerStatuses=[waiting])
+            if details := self.arc.wait_details.get(self.scale_set.name):
+                self._wait_with(reason, details)
+            else:
+                self._pod_status(phase="Pending", containerStatuses=self._containers({"waiting": {"reason": reason}}))
+
+    def _wait_with(self, reason: str, details: WaitDetails) -> None:
+        """Show why a container can't start, and repeat the kubelet's Event while that lasts."""
+        state = {"waiting": {"reason": reason, "message": details.message}}
+        if details.init_container:
+            init = kube_objects.container_status(details.init_container, self.scale_set.runner_image, state)
+            later = self._containers({"waiting": {"reason": "PodInitializing"}})
+            self._pod_status(phase="Pending", initContainerStatuses=[init], containerStatuses=later)
+        else:
+            self._pod_status(phase="Pending", containerStatuses=self._containers(state))
+        self.event("Failed", details.warning, kind="Warning")
+        if self.waits:
+            self._later(_WARNING_SECONDS, self.start)
 
     def _unschedulable(self, message: str) -> None:
         pod, self._scheduled_at = self._pod(), None

@@ -233,14 +233,22 @@ class RunnerScaleSet:
 
     def set_runner_image(self, image: str) -> None:
         """Change the runners' image, as an operator does with ``helm upgrade``; ARC tries outdated runners again."""
+        container, *others = self._installed["spec"]["template"]["spec"]["containers"]
+        self._set_containers([{**container, "image": image}, *others])
+        if self.outdated:
+            self.set_outdated(False)
+
+    def add_sidecar(self, name: str, image: str = "docker:dind") -> None:
+        """Add a container to the pods of new runners, unless they have one of this name."""
+        containers = self._installed["spec"]["template"]["spec"]["containers"]
+        if all(container["name"] != name for container in containers):
+            self._set_containers([*containers, {"name": name, "image": image}])
+
+    def _set_containers(self, containers: list[Json]) -> None:
         template = self._installed["spec"]["template"]
-        container, *others = template["spec"]["containers"]
-        containers = [{**container, "image": image}, *others]
         changed = {**template, "spec": {**template["spec"], "containers": containers}}
         self._installed = {**self._installed, "spec": {**self._installed["spec"], "template": changed}}
         self._write_resource()
-        if self.outdated:
-            self.set_outdated(False)
 
     def add_label(self, label: str) -> None:
         """Add to ``scaleSetLabels``, as ``helm upgrade`` does. ARC does not send it to GitHub (ARC#4425)."""

@@ -205,6 +205,16 @@ class ClusterFaults(FaultGroup):
         for listener in self._listeners(cluster, scale_set):
             listener.wake_up()
 
+    def listener_held_by_finalizer(
+        self, *, cluster: str, scale_set: str, finalizer: str = "example.com/audit"
+    ) -> Lasting:
+        """Delete the listener's pod on a healthy node. Another controller's finalizer keeps it from going away."""
+        for listener in self._listeners(cluster, scale_set):
+            listener.hold_in_deletion(finalizer)
+        yield
+        for listener in self._listeners(cluster, scale_set):
+            listener.wake_up()
+
     def listener_pending(self, *, cluster: str, reason: str = "ImagePullBackOff") -> Lasting:
         for arc in self._arcs(cluster):
             arc.listeners_stuck = reason

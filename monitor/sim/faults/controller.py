@@ -7,6 +7,10 @@ _LIST_ERROR = (
     "EphemeralRunnerStatus.items.status.failures of type string"
 )
 _LIST_RETRY_SECONDS = 30.0
+_SECRETS_FORBIDDEN = (
+    'secrets is forbidden: User "system:serviceaccount:arc-systems:arc-gha-rs-controller" cannot create resource '
+    '"secrets" in API group "" in the namespace "arc-runners"'
+)
 
 
 class ControllerFaults(FaultGroup):
@@ -53,6 +57,14 @@ class ControllerFaults(FaultGroup):
         yield
         for arc in self._arcs(cluster):
             arc.controller.pod_refusal = ""
+
+    def secrets_refused(self, *, cluster: str) -> Lasting:
+        """Forbid the controller to create runners' Secrets. Only controller-runtime logs that, ever more rarely."""
+        for arc in self._arcs(cluster):
+            arc.controller.secret_refusal = _SECRETS_FORBIDDEN
+        yield
+        for arc in self._arcs(cluster):
+            arc.controller.secret_refusal = ""
 
     def init_container_fails(self, *, cluster: str, container: str = "setup") -> Lasting:
         """Let an init container of every runner pod exit with 1. ARC deletes the pod at once, and tries again."""

@@ -13,11 +13,12 @@ from monitor.sim.faults.github import GitHubFaults
 from monitor.sim.faults.group import Lasting
 from monitor.sim.faults.jobs import JobFaults
 from monitor.sim.faults.mistakes import Mistakes
+from monitor.sim.faults.runners import RunnerFaults
 
 if TYPE_CHECKING:
     from monitor.sim.world import World
 
-GROUPS = ClusterFaults, CapacityFaults, ControllerFaults, GitHubFaults, JobFaults, Mistakes
+GROUPS = ClusterFaults, CapacityFaults, ControllerFaults, RunnerFaults, GitHubFaults, JobFaults, Mistakes
 
 
 class FaultName(StrEnum):
@@ -125,6 +126,18 @@ class FaultName(StrEnum):
     REQUEST_IDS_ZERO = "request_ids_zero"
     NODES_CONSOLIDATED = "nodes_consolidated"
     RUNNER_CONTAINERS_KILLED = "runner_containers_killed"
+    RUNNERS_EXIT_WITH_ERROR = "runners_exit_with_error"
+    RUNNERS_CANT_CONNECT = "runners_cant_connect"
+    START_SCRIPT_HANGS = "start_script_hangs"
+    SIDECAR_EXITS = "sidecar_exits"
+    CONFIG_MAP_MISSING = "config_map_missing"
+    RUNNER_IMAGE_MISSING = "runner_image_missing"
+    PODS_REJECTED = "pods_rejected"
+    IDLE_RUNNERS_FAILED = "idle_runners_failed"
+    CANCELLATIONS_HANG = "cancellations_hang"
+    RUNNERS_STUCK_AFTER_JOB = "runners_stuck_after_job"
+    SECRETS_REFUSED = "secrets_refused"
+    LISTENER_HELD_BY_FINALIZER = "listener_held_by_finalizer"
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,26 +20,35 @@ GITHUB_FAILS = _named(
 HIDES_GITHUB = GITHUB_DENIED | GITHUB_FAILS | _named("github_rate_limited job_lists_lag")
 AT_GITHUB = GITHUB_FAILS | _named("status_incident conflict_everywhere queue_url_empty")
 
-NO_PODS = _named("runners_pending runners_failing nodes_cordoned job_pods_pending")
+NO_PODS = _named(
+    "runners_pending runners_failing nodes_cordoned job_pods_pending runners_exit_with_error sidecar_exits "
+    "config_map_missing runner_image_missing secrets_refused"
+)
 """No job gets a working pod, and the pods show why."""
 
 COLD_START = _named("runners_slow image_pull_slow")
 FEW_PODS = COLD_START | _named("nodes_full node_shortage runner_quota")
-DEAD_RUNNERS = _named("runners_left_over worker_lost runner_containers_killed")
+DEAD_RUNNERS = _named(
+    "runners_left_over worker_lost runner_containers_killed pods_rejected idle_runners_failed cancellations_hang "
+    "runners_stuck_after_job"
+)
+NEVER_ONLINE = _named("runners_cant_connect start_script_hangs")
 OUTDATED = _named("runners_outdated runner_version_ended")
 SESSION = _named(
     "session_conflict session_stuck orphan_listener scale_set_id_copied conflict_everywhere listener_oom "
     "listener_node_lost runner_group_patched"
 )
 LISTENER_EXITS = SESSION | _named("listener_flapping egress_lost api_proxied gitops_loop queue_url_empty")
-NO_LISTENER = _named("listener_pending listener_missing listener_evicted listener_node_lost listener_rollout")
+NO_LISTENER = _named(
+    "listener_pending listener_missing listener_evicted listener_node_lost listener_rollout listener_held_by_finalizer"
+)
 SCALE_SET = _named("scale_set_deleted deletion_wedged name_clash runner_group_patched cluster_rebuilt")
 ROUTING = _named("group_access_changed group_restricted group_renamed label_added")
 NO_DEMAND = _named("listener_hang scale_blocked max_runners_zero jobs_not_offered runners_idle")
 CONTROLLER = _named("controller_down")
 CREDENTIALS = _named("bad_credentials")
 
-STOPS_JOBS = frozenset().union(
+STOPS_JOBS = NEVER_ONLINE.union(
     CLUSTER_GONE, NO_PODS, OUTDATED, LISTENER_EXITS, NO_LISTENER, SCALE_SET, ROUTING, NO_DEMAND, CONTROLLER, CREDENTIALS
 )
 """While one of these lasts, a scale set may be unable to start any job."""
@@ -84,7 +93,7 @@ CAUSES = {
     "MaxRunnersZero": _named("max_runners_zero"),
     "RunnersPending": NO_PODS | FEW_PODS,
     "RunnersUnbounded": NO_PODS | FEW_PODS,
-    "RunnersOffline": DEAD_RUNNERS | _named("egress_lost node_lost"),
+    "RunnersOffline": DEAD_RUNNERS | NEVER_ONLINE | _named("egress_lost node_lost"),
     "SlotsLost": DEAD_RUNNERS | _named("runner_quota runners_failing"),
     "JobsBoundInVain": NO_DEMAND,
     "JobsNotScaled": NO_DEMAND,

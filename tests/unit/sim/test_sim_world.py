@@ -61,6 +61,9 @@ ARGS: dict[FaultName, dict[str, object]] = {
             FaultName.DELETION_WEDGED,
             FaultName.NAME_CLASH,
             FaultName.JOBS_MISCOUNTED,
+            FaultName.CONFIG_MAP_MISSING,
+            FaultName.RUNNER_IMAGE_MISSING,
+            FaultName.LISTENER_HELD_BY_FINALIZER,
         )
     },
     **{
@@ -96,6 +99,15 @@ ARGS: dict[FaultName, dict[str, object]] = {
             FaultName.RUNNER_PODS_DELETED,
             FaultName.NODE_LOST,
             FaultName.SECOND_CONTROLLER,
+            FaultName.RUNNERS_EXIT_WITH_ERROR,
+            FaultName.RUNNERS_CANT_CONNECT,
+            FaultName.START_SCRIPT_HANGS,
+            FaultName.SIDECAR_EXITS,
+            FaultName.PODS_REJECTED,
+            FaultName.IDLE_RUNNERS_FAILED,
+            FaultName.CANCELLATIONS_HANG,
+            FaultName.RUNNERS_STUCK_AFTER_JOB,
+            FaultName.SECRETS_REFUSED,
         )
     },
     FaultName.REPOSITORIES_SELECTED: {"repositories": ["web"]},
