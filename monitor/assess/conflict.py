@@ -5,10 +5,13 @@ the same scale set in two places, a second listener in the same cluster, the sam
 remains is a session left behind by a listener that was killed, or an installation in a cluster that is not watched.
 """
 
+from collections.abc import Sequence
+
 from monitor.assess.matching import Holder, identity, in_order, place
 from monitor.assess.memory import ListenerMemory
 from monitor.assess.view import MemberView, View, steady_after
 from monitor.model.kubernetes import ExitCause, ListenerExit, listener_names, owners_of
+from monitor.model.session import listening_since
 from monitor.model.signal import Path
 from monitor.model.text import count, listed, span
 from monitor.model.verdict import Evidence
@@ -41,6 +44,18 @@ def precedence(view: View, holder: Holder) -> tuple[bool, float, str]:
     members = view.by_cluster.get(holder.cluster, ())
     serves = any(member.expected and member.scale_set == holder.scale_set for member in members)
     return not serves, holder.scale_set.created_at, holder.cluster
+
+
+def holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
+    """Sort the installations of one scale set by how likely each is to hold the session."""
+    return sorted(
+        holders,
+        key=lambda holder: (
+            holder_loses(view, holder),
+            listening_since(view.clusters[holder.cluster].observation, holder.scale_set),
+            precedence(view, holder),
+        ),
+    )
 
 
 def names_for(view: View, holder: Holder) -> dict[str, str]:
@@ -80,12 +95,12 @@ def is_member(view: View, holder: Holder) -> bool:
 
 def holder_loses(view: View, holder: Holder) -> bool:
     """Return whether the listener of a scale set, watched as a member or not, is losing the session or restarting."""
-    return _losing_listener(view, holder) is not None
+    return losing_listener(view, holder) is not None
 
 
 def losing_session(view: View, holder: Holder) -> tuple[Evidence, ...]:
     """Return evidence that a scale set's listener loses the session: starts and newest conflict; () if it does not."""
-    listener = _losing_listener(view, holder)
+    listener = losing_listener(view, holder)
     if listener is None:
         return ()
     times = f"{count(len(listener.starts), 'time')} in {span(view.thresholds.churn_window)}"
@@ -98,7 +113,7 @@ def losing_session(view: View, holder: Holder) -> tuple[Evidence, ...]:
     return tuple(facts)
 
 
-def _losing_listener(view: View, holder: Holder) -> ListenerMemory | None:
+def losing_listener(view: View, holder: Holder) -> ListenerMemory | None:
     """Return a scale set's listener if it has session conflicts or keeps restarting; else None."""
     one = holder.scale_set
     memories = view.clusters[holder.cluster].memory.listeners
@@ -183,7 +198,7 @@ def _keeps_losing(view: View, holder: Holder) -> bool:
 
     A listener whose conflicts have ended has acquired the session that another listener released.
     """
-    listener = _losing_listener(view, holder)
+    listener = losing_listener(view, holder)
     if listener is None:
         return False
     exited_on_conflict = bool(listener.exits) and listener.exits[-1].cause is ExitCause.CONFLICT

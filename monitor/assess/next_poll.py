@@ -3,6 +3,8 @@
 from collections import defaultdict
 from collections.abc import Callable
 
+from monitor.assess.conflict import duplicates, same_id
+from monitor.assess.contenders import listeners_of
 from monitor.assess.runner_facts import few_online, idle_for
 from monitor.assess.service import usual_wait
 from monitor.assess.view import MemberView, View
@@ -13,7 +15,8 @@ from monitor.model.signal import Path
 def suspect_listeners(view: View) -> dict[str, frozenset[str]]:
     """Return the listeners whose log should be read, by cluster.
 
-    They are new, restart often, lose the session, or their jobs have been queued too long.
+    They are new, restart often, lose the session, or their jobs have been queued too long. A second installation
+    of a member's scale set counts too, although it may be in no pool.
     """
     found: dict[str, set[str]] = defaultdict(set)
     for member in view.members:
@@ -21,6 +24,10 @@ def suspect_listeners(view: View) -> dict[str, frozenset[str]]:
         for listener in member.listeners or ():
             if listener.pods and (waits or not listener.steady or listener.conflicted):
                 found[member.member.cluster].add(listener.listener.name)
+        for other in (*duplicates(view, member), *same_id(view, member)):
+            for listener in listeners_of(view, other):
+                if listener.pods and (not listener.steady or listener.conflicted):
+                    found[other.cluster].add(listener.listener.name)
     return {cluster: frozenset(names) for cluster, names in found.items()}
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 import structlog
 
 from monitor.discover.inventory import Inventory, lists_all, unmonitored, updated
-from monitor.discover.pools import removed_labels, with_pools
+from monitor.discover.pools import removed_labels, session_moved, with_pools
 from monitor.discover.removals import with_demand
 from monitor.model.coverage import Unmonitored
 from monitor.model.errors import MonitorError
@@ -54,7 +54,7 @@ class Coverage:
         # The board keeps the objects of an unchanged list, so that comparing them costs next to nothing.
         lists = {name: (seen.scale_sets, lists_all(seen)) for name, seen in clusters.items()}
         inventory, outdated = self._inventory, settings is not self._file or self._lists is None
-        if outdated or lists != self._lists:
+        if outdated or lists != self._lists or (status is not None and session_moved(status)):
             inventory = updated(inventory, settings, clusters, now)
         if status is not None and any(scale_set.removed_at is not None for scale_set in inventory):
             inventory = tuple(with_demand(inventory, self._monitored, status))

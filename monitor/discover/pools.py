@@ -4,14 +4,17 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from monitor.assess.rules.sessions import DUPLICATE_SCALE_SET
 from monitor.discover.grouping import account, connection_names, members_of
 from monitor.discover.inventory import Inventory, reserved_names, unlisted, updated
 from monitor.model.coverage import Installation
 from monitor.model.fleet import GateRef, GateStrategy, Member, Mode, Pool, Serve
 from monitor.model.github import FurtherLabels, folded
 from monitor.model.kubernetes import ClusterObservation
-from monitor.model.member_name import member_name
+from monitor.model.member_name import member_name, pool_of
+from monitor.model.session import SessionState
 from monitor.model.settings import GitHubAccess, Settings
+from monitor.model.status import Status
 from monitor.model.urls import GitHubUrl, Scope
 
 
@@ -44,6 +47,21 @@ def with_pools(settings: Settings, inventory: Inventory) -> Settings:
 def after_one_poll(settings: Settings, clusters: Mapping[str, ClusterObservation]) -> Settings:
     """Return the settings with the pools that a daemon would discover in these polls."""
     return with_pools(settings, updated((), settings, clusters, 0.0))
+
+
+def session_moved(status: Status) -> bool:
+    """Return whether a duplicate has taken the session from a discovered member, and so should take its place.
+
+    No list of scale sets changes then, but the jobs run in the duplicate's cluster, and the pool would not see them.
+    """
+    for finding in status.assessment.findings:
+        if finding.code != DUPLICATE_SCALE_SET.code or finding.conflict is None:
+            continue
+        pool, first = status.fleet.pools[pool_of(finding.subject.name)], finding.conflict.contenders[0]
+        places = {"", *(member.cluster for member in pool.members)}
+        if pool.discovered and first.state is SessionState.HOLDS and first.cluster not in places:
+            return True
+    return False
 
 
 def removed_labels(inventory: Inventory, offered: FurtherLabels) -> FurtherLabels:

@@ -4,7 +4,7 @@ from monitor.metrics.exposition import Samples, gauge
 from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
-from monitor.records.alert_names import headline, slug_of, title_of
+from monitor.records.alert_names import headline, slug_of, subject_of, title_of
 from monitor.records.incidents.paging import own_severity, severity_of
 from monitor.records.muting import is_muted
 
@@ -102,7 +102,7 @@ def samples(status: Status) -> Samples:
 
 def _findings(status: Status) -> Samples:
     ranks: dict[tuple[str, ...], str] = {}
-    texts: dict[tuple[str, ...], str] = {}
+    texts: dict[tuple[str, ...], Finding] = {}
     tickets: dict[tuple[str, ...], Severity] = {}
     for verdict in status.assessment.verdicts.values():
         for number, finding in enumerate(verdict.findings):
@@ -112,7 +112,7 @@ def _findings(status: Status) -> Samples:
                 tickets.setdefault(labels[:4], severity)
             if number == 0 or labels not in ranks:
                 ranks[labels] = OUTRANKED if number else CHOSEN
-                texts[labels[:3]] = status.sentences.get((finding.code, finding.subject), finding.sentence)
+                texts[labels[:3]] = finding
     for labels, rank in ranks.items():
         yield FINDING(*labels, rank, value=1)
     for (code, kind, name, pool), severity in tickets.items():
@@ -120,9 +120,9 @@ def _findings(status: Status) -> Samples:
             yield CAN_WAIT(code, kind, name, value=1)
         if is_muted(status, code, [pool]):
             yield MUTED(code, kind, name, Severity.TICKET, value=1)
-    for (code, kind, name), sentence in texts.items():
-        pool, cluster = MemberName.parse(name)
-        summary = headline(title_of(code, SubjectKind(kind)), [{"pool": pool, "cluster": cluster, "subject": name}])
+    for (code, kind, name), finding in texts.items():
+        sentence = status.sentences.get((finding.code, finding.subject), finding.sentence)
+        summary = headline(title_of(code, SubjectKind(kind)), [subject_of(finding)])
         yield TEXT(code, kind, name, summary, sentence, slug_of(code), value=1)
 
 

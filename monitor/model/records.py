@@ -352,6 +352,7 @@ class Chore:
         subjects: names of the pools, clusters or members (``pool@cluster``) that have it.
         detail: what was seen for the first subject; ``next_step`` is for that one too.
         muted: the subjects whose ticket is muted, each with the end and the reason.
+        locations: the subjects whose problem is in other clusters too, each with all of them in words.
     """
 
     code: str
@@ -362,6 +363,7 @@ class Chore:
     next_step: str
     since: float
     muted: tuple[tuple[str, str], ...] = ()
+    locations: tuple[tuple[str, str], ...] = ()
 
     @property
     def unmuted(self) -> list[str]:

@@ -14,6 +14,7 @@ from monitor.model.github import FurtherLabels
 from monitor.model.pipeline import Pipeline
 from monitor.model.runner_versions import RunnerVersions
 from monitor.model.service import Relief
+from monitor.model.session import SessionConflict
 from monitor.model.signal import Path, Signal
 
 
@@ -141,6 +142,8 @@ class Finding:
         summary: ``sentence`` without the pool and its numbers, for an incident, which counts the jobs of all its pools
             itself; empty if ``sentence`` counts no jobs.
         counts: a sentence with the counts of its scale set's runner pipeline; empty unless that has a gap.
+        warning: what makes the problem worse although it looks like a fix; shown before the hints.
+        conflict: the listeners that compete for the subject's session. They may be in other clusters than the subject.
     """
 
     code: str
@@ -159,6 +162,8 @@ class Finding:
     cause: str = ""
     summary: str = ""
     counts: str = ""
+    warning: str = ""
+    conflict: SessionConflict | None = None
 
     @property
     def paths(self) -> frozenset[Path]:

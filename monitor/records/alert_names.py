@@ -78,7 +78,8 @@ def title_of(code: str, kind: SubjectKind | None = None) -> str:
 
 def finding_title(finding: Finding) -> str:
     """Return the title of a finding, with its cause if the rule's title does not name it."""
-    return title_of(finding.code, finding.subject.kind) + (f" ({finding.cause})" if finding.cause else "")
+    cause = "409 Conflict" if finding.conflict is not None and finding.conflict.confirmed else finding.cause
+    return title_of(finding.code, finding.subject.kind) + (f" ({cause})" if cause else "")
 
 
 PREFIX = "ArcMonitor"
@@ -196,6 +197,19 @@ def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:
     pool, cluster = MemberName.parse(finding.subject.name)
     leaving = (one for one in running if cluster in one.source and one.target and pool in {"", *one.pools})
     return next((one.target for one in leaving), ())
+
+
+def located(pool: str, location: str) -> dict[str, str]:
+    """Return a subject for ``headline`` whose problem is in other clusters too, such as ``eu-west and us-east``."""
+    return {"pool": pool, "cluster": location, "subject": f"{pool} in {location}"}
+
+
+def subject_of(finding: Finding) -> dict[str, str]:
+    """Return a finding's subject for ``headline``. A conflict is in all its clusters, not only in the subject's."""
+    pool, cluster = MemberName.parse(finding.subject.name)
+    if finding.conflict is not None:
+        return located(pool, finding.conflict.location)
+    return {"pool": pool, "cluster": cluster, "subject": finding.subject.name}
 
 
 def headline(title: str, subjects: Sequence[Mapping[str, str]]) -> str:

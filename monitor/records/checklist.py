@@ -42,6 +42,7 @@ class _Item(NamedTuple):
     next_step: str
     since: float
     muted: str = ""
+    location: str = ""
 
 
 class Checklist:
@@ -127,7 +128,8 @@ def _chore(code: str, items: list[tuple[str, _Item]]) -> Chore:
     first, since = items[0][1], min(item.since for _, item in items)
     subjects = tuple(name for name, _ in items)
     muted = tuple((name, item.muted) for name, item in items if item.muted)
-    return Chore(code, first.title, first.severity, subjects, first.detail, first.next_step, since, muted)
+    locations = tuple((name, item.location) for name, item in items if item.location)
+    return Chore(code, first.title, first.severity, subjects, first.detail, first.next_step, since, muted, locations)
 
 
 def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
@@ -226,4 +228,6 @@ def _covered_by(incidents: Iterable[JobIncident]) -> set[str]:
 
 def _of_finding(status: Status, finding: Finding) -> _Item:
     title, since = finding_title(finding), min(finding.since or status.at, status.at)
-    return _Item(title, severity_of(finding, status), one_line(finding.sentence), first_step(finding.hints), since)
+    step = f"{finding.warning} {first_step(finding.hints)}".lstrip()
+    location = finding.conflict.location if finding.conflict else ""
+    return _Item(title, severity_of(finding, status), one_line(finding.sentence), step, since, location=location)

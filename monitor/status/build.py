@@ -15,6 +15,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.verdict import GateState
 from monitor.records.views.overview import overview
+from monitor.status.conflicts import conflict_docs
 from monitor.status.headline import headline
 from monitor.status.pools import Capacity, check_docs, pool_doc, runners_doc, up_to_date
 from monitor.status.schema import (
@@ -132,6 +133,7 @@ def _frame(status: Status) -> StatusDocument:
         stopped=status.stopped,
         grafana_url=status.grafana_url,
         overview=overview(status),
+        conflicts=conflict_docs(status),
     )
 
 

@@ -31,6 +31,7 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
+from monitor.records import alert_names
 from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incidents.paging import needs_operator_now
@@ -200,7 +201,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _queued(status)
         or _fleet_problem(status, verdicts, Health.DEGRADED, "warn")
         or _no_data(status)
-        or _suspects(verdicts)
+        or _suspects(status, verdicts)
         or _rerouted(status)
         or _queue_unknown(status)
         or _stopped(status)
@@ -332,7 +333,7 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
         return HeadlineDoc("bad", US, title, why, NO_ATTENTION if saved else "")
     leaving = all(_leaves_by_itself(status, name) for name in pools)
     jobs = jobs_of(status, pools, "new jobs will queue")
-    title = f"{_problem_title(finding, [one.verdict.subject for one in serving])}; {jobs}"
+    title = f"{_problem_title(status, finding, [one.verdict.subject for one in serving])}; {jobs}"
     # A cluster stays failed for as long as it is unreachable, also after GitHub shows that its jobs start again.
     if jobs == _RUNNING and all(_works_unseen(status, cluster) for cluster in {one.cluster for one in serving}):
         return HeadlineDoc("warn", US, title, why)
@@ -384,7 +385,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
         if jobs in {_RUNNING, _CAN_RUN}:
             return HeadlineDoc("warn", US, moved_to if hosted or jobs == _CAN_RUN else f"{moved_to}; {jobs} there", why)
         return HeadlineDoc("bad", US, f"{moved_to}, but {jobs} there", why)
-    trouble = _problem_title(finding, [one.verdict.subject for one in failed])
+    trouble = _problem_title(status, finding, [one.verdict.subject for one in failed])
     return HeadlineDoc("warn", US, f"{trouble}; jobs are going to {serving}", why)
 
 
@@ -430,7 +431,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
     names = _distinct(job.member for job in jobs)
     verdicts = [status.assessment.member(name) for name in names]
     explained = [verdict for verdict in verdicts if verdict.finding is not None]
-    if found := _fleet_problem(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
+    if found := _fleet_problem(status, explained, Health.DEGRADED, "warn") or _suspects(status, explained):
         return found
     oldest = status.at - min(job.since for job in jobs)
     why = f"At least {count(len(jobs), 'job')} queued, oldest {span(oldest)}. "
@@ -567,9 +568,9 @@ def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, 
         return unreachable or _rerouted(status) or _gap(status) or _awaiting_recovery(status, unhealthy)
     if health is Health.DEGRADED and first.seen is Health.FAILED:
         # A subject that had no data counts as degraded until its failure is confirmed.
-        return _suspects(unhealthy)
+        return _suspects(status, unhealthy)
     same = [verdict.subject for verdict in unhealthy if _code(verdict) == _code(first)]
-    return HeadlineDoc(level, US, _problem_title(first.finding, same), first.finding.sentence)
+    return HeadlineDoc(level, US, _problem_title(status, first.finding, same), first.finding.sentence)
 
 
 def _cluster_lost(status: Status) -> bool:
@@ -630,10 +631,20 @@ def _code(verdict: Verdict) -> str:
     return verdict.finding.code if verdict.finding else ""
 
 
-def _problem_title(finding: Finding | None, subjects: Sequence[Subject]) -> str:
+def _problem_title(status: Status, finding: Finding | None, subjects: Sequence[Subject]) -> str:
     """Return what is wrong and where, such as ``Runners aren't starting: linux, gpu in eu-west``."""
+    if finding is not None and (title := _conflict_title(status, finding.code)):
+        return title
     title = _TITLES.get(finding.code, finding.code) if finding else "Unhealthy"
     return f"{title[:1].upper()}{title[1:]}: {_places(subjects)}"
+
+
+def _conflict_title(status: Status, code: str) -> str:
+    """Return the session conflicts with this code, with all their clusters; empty if there are none."""
+    findings = [finding for finding in status.assessment.findings if finding.code == code and finding.conflict]
+    if not findings:
+        return ""
+    return alert_names.headline(alert_names.finding_title(findings[0]), list(map(alert_names.subject_of, findings)))
 
 
 def _places(subjects: Sequence[Subject]) -> str:
@@ -711,13 +722,13 @@ def _only_standbys(status: Status, blind: Iterable[Verdict]) -> list[Subject]:
     return members if all(subject.name in standbys for subject in members) else []
 
 
-def _suspects(verdicts: Iterable[Verdict]) -> HeadlineDoc | None:
+def _suspects(status: Status, verdicts: Iterable[Verdict]) -> HeadlineDoc | None:
     suspects = [verdict for verdict in verdicts if verdict.seen in {Health.FAILED, Health.DEGRADED}]
     if not suspects:
         return None
     why = suspects[0].finding.sentence if suspects[0].finding else ""
     same = [item.subject for item in suspects if _code(item) == _code(suspects[0])]
-    title = f"{_problem_title(suspects[0].finding, same)} (unconfirmed)"
+    title = f"{_problem_title(status, suspects[0].finding, same)} (unconfirmed)"
     return HeadlineDoc("warn", US, title, f"{why} Waiting to see if the problem persists.".strip(), NO_ATTENTION)
 
 
@@ -761,7 +772,8 @@ def _decided(status: Status) -> HeadlineDoc | None:
     if loudest.code not in _TITLES:
         return HeadlineDoc("warn", US, f"{_DECIDED[loudest.kind]}: {same}", loudest.sentence)
     jobs = jobs_of(status, [item.pool for item in decisions if item.code == loudest.code])
-    return HeadlineDoc("warn", US, f"{_TITLES[loudest.code]}: {same}; {jobs}", loudest.sentence)
+    title = _conflict_title(status, loudest.code) or f"{_TITLES[loudest.code]}: {same}"
+    return HeadlineDoc("warn", US, f"{title}; {jobs}", loudest.sentence)
 
 
 def _remarks(status: Status) -> HeadlineDoc | None:
@@ -773,7 +785,7 @@ def _remarks(status: Status) -> HeadlineDoc | None:
     first = findings[0]
     same = _distinct(finding.subject for finding in findings if finding.code == first.code)
     jobs = jobs_of(status, [pool_of(subject.name) or subject.name for subject in same])
-    return HeadlineDoc("warn", US, f"{_problem_title(first, same)}; {jobs}", first.sentence)
+    return HeadlineDoc("warn", US, f"{_problem_title(status, first, same)}; {jobs}", first.sentence)
 
 
 def _rerouted(status: Status) -> HeadlineDoc | None:

@@ -49,6 +49,7 @@ def finding_doc(finding: Finding) -> FindingDoc:
         impact=finding.impact,
         runbook=runbook_path(finding.code),
         runbook_url=f"/{runbook_path(finding.code)}",
+        warning=finding.warning,
     )
 
 

@@ -24,8 +24,18 @@ from monitor.records.wording import (
     route,
     timed_outlook,
 )
-from monitor.status.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc, shown_role
+from monitor.status.schema import (
+    ConflictDoc,
+    FindingDoc,
+    HistoryDoc,
+    MemberDoc,
+    PoolDoc,
+    StatusDocument,
+    VerdictDoc,
+    shown_role,
+)
 from monitor.system.terminal import GAP, ROOM, Line, Listing, clock, date, page, rule
+from monitor.terminal.conflicts import conflict_summary
 from monitor.terminal.problems import checklist_lines, incident_lines, leading_incident_lines, words_and_command
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
@@ -142,7 +152,11 @@ class _Screen:
             lines += leading_incident_lines(incident) if leads else incident_lines(incident, detail)
         if most is not None and most < len(incidents):
             lines.append(Line(f"... and {count(len(incidents) - most, 'more incident')}"))
-        parts = (lines, list(checklist_lines(self._problems.checklist, chores)))
+        # The shortest screens have no room for a conflict's listeners, and name it on the checklist only.
+        conflicts = _unmuted_conflicts(self._document) if detail or below_headline else []
+        shown = {conflict.code for conflict in conflicts} if chores else set()
+        checklist = [chore for chore in self._problems.checklist if chore.code not in shown]
+        parts = (lines, list(conflict_summary(conflicts, chores and _FEW)), list(checklist_lines(checklist, chores)))
         return [text for part in parts if part for text in (_unwrapped(page(part, width)), Text())]
 
     def _table(self, pools: Sequence[PoolDoc]) -> RenderableType:
@@ -156,6 +170,10 @@ class _Screen:
             return _Pools(("Pool", "State", "Active cluster", "Standby", "Queued", "Status"), rows, jobs)
         rows = [(name, state, cluster, *rest) for name, state, cluster, _standby, *rest in rows]
         return _Pools(("Pool", "State", "Cluster", "Queued", "Status"), rows, jobs)
+
+
+def _unmuted_conflicts(document: StatusDocument) -> list[ConflictDoc]:
+    return [conflict for conflict in document.conflicts if not conflict.muted]
 
 
 def _can_fail_over(document: StatusDocument) -> bool:
@@ -176,11 +194,23 @@ def status_table(document: StatusDocument, stale: str = "") -> RenderableType:
     """
     parts = _headline(document, stale)
     for pool in document.pools:
-        parts += [_pool(pool, document.at), *_beneath(pool, document), Text()]
+        conflicts = [conflict for conflict in document.conflicts if pool.name in conflict.pools]
+        listeners = [_Lines(list(conflict_summary(conflicts, None)))] if conflicts else []
+        parts += [_pool(pool, document.at), *listeners, *_beneath(pool, document), Text()]
     if not document.pools:
         parts.append(Text("No pools are configured.\n"))
     parts += _footer(document)
     return Group(*parts)
+
+
+class _Lines:
+    """Lines that are laid out for the terminal's width."""
+
+    def __init__(self, lines: Sequence[Line]) -> None:
+        self._lines = lines
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        yield _unwrapped(page(self._lines, options.max_width))
 
 
 def history_table(entries: Sequence[HistoryDoc]) -> RenderableType:

@@ -108,18 +108,18 @@ def _runbook(code: str) -> str:
     return f"/{runbook_path(code)}" if code in CODES else ""
 
 
-def _for_people(subject: str) -> str:
-    """Return a member's name as ``linux in eu-west``, and any other name unchanged."""
+def _for_people(subject: str, location: str) -> str:
+    """Return a member's name as ``linux in eu-west`` or with the given location, and any other name unchanged."""
     pool, cluster = MemberName.parse(subject)
-    return f"{pool} in {cluster}" if pool and cluster else subject
+    return f"{pool} in {location or cluster}" if pool and cluster else subject
 
 
 def chore_doc(chore: Chore) -> ChoreDoc:
     """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
     subjects = set(chore.subjects)
-    muted = dict(chore.muted)
+    muted, locations = dict(chore.muted), dict(chore.locations)
     named = [
-        _for_people(name) + (" (muted)" if name in muted else "")
+        _for_people(name, locations.get(name, "")) + (" (muted)" if name in muted else "")
         for name in chore.subjects
         if pool_of(name) not in subjects
     ]
@@ -127,7 +127,7 @@ def chore_doc(chore: Chore) -> ChoreDoc:
         code=chore.code,
         severity=chore.severity,
         title=chore.title,
-        summary=f"{chore.title}: {some_names(named)}",
+        summary=f"{chore.title}: {some_names(list(dict.fromkeys(named)))}",
         subjects=list(chore.subjects),
         detail=chore.detail,
         next_step=chore.next_step,

@@ -2,10 +2,11 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from monitor.model.text import ago, count, duration, full_stop, is_command, listed, reach
+from monitor.model.text import ago, count, duration, full_stop, is_command, listed, quoted, reach
 from monitor.records.wording import answer_name, decision_name, health_name, policy_name, timed_outlook
 from monitor.status.schema import (
     CheckDoc,
+    ConflictDoc,
     DecisionDoc,
     DrillDoc,
     FindingDoc,
@@ -16,6 +17,7 @@ from monitor.status.schema import (
     VerdictDoc,
 )
 from monitor.system.terminal import Line, clock
+from monitor.terminal.conflicts import contender_lines
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
 STATE_STYLES = {"down": "bold red", "stalled": "bold red", "slow": "yellow", "full": "yellow", "unknown": "magenta"}
@@ -132,8 +134,37 @@ def _finding(
         yield Line(f"arc-monitor explain {finding.code}", indent=2, lead="Runbook: ", style=QUIET)
         return
     yield Line("What to do:", indent=2, style=QUIET)
-    yield from hints(finding.hints)
-    yield Line(f"arc-monitor explain {finding.code}", indent=4, lead="Runbook: ", style=QUIET)
+    yield from _steps(finding.code, finding.warning, finding.hints)
+
+
+def _steps(code: str, warning: str, steps: Iterable[str]) -> Iterator[Line]:
+    if warning:
+        yield Line(warning, indent=4, lead="! ", style="bold yellow")
+    yield from hints(step for step in steps if step != warning)
+    yield Line(f"arc-monitor explain {code}", indent=4, lead="Runbook: ", style=QUIET)
+
+
+def session_conflicts(conflicts: Iterable[ConflictDoc], explained: Collection[tuple[str, str]]) -> Iterator[Line]:
+    """Return the listeners of each conflict, with its cause and fix unless its code and pool are ``explained``.
+
+    The fix is long, so only the first conflict with each code has it.
+    """
+    with_fix: set[str] = set()
+    for conflict in conflicts:
+        yield from head(f"Listeners that need the session of {conflict.scale_set}")
+        yield from contender_lines(conflict, names=True)
+        if any((conflict.code, pool) in explained for pool in conflict.pools):
+            continue
+        if conflict.code in with_fix:
+            yield Line(f"arc-monitor explain {quoted(conflict.pools[0])}", indent=2, lead="Safe fix: $ ", whole=True)
+            continue
+        with_fix.add(conflict.code)
+        yield from head(f"Cause: {conflict.code}")
+        yield Line(conflict.sentence, indent=2)
+        for line in dict.fromkeys(contender.log_line for contender in conflict.contenders if contender.log_line):
+            yield Line(line, indent=2, lead="Last log line: ", lead_style=QUIET)
+        yield Line("What to do:", indent=2, style=QUIET)
+        yield from _steps(conflict.code, conflict.warning, conflict.hints)
 
 
 def counts_lines(counts: str, indent: int) -> list[Line]:

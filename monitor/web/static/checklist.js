@@ -1,5 +1,6 @@
 // The checklist: what needs doing while no job is affected, one line for each kind.
 
+import { unmutedConflicts } from "./conflicts.js";
 import { h } from "./dom.js";
 import { badge, card, clusterLink, empty, external, fold, heading, poolPath, quiet, sign, withCode, withCommands } from "./parts.js";
 import { when } from "./time.js";
@@ -16,11 +17,12 @@ export function checklist(status) {
   ];
 }
 
-/** Return the first lines, for the overview. */
+/** Return the first lines, for the overview. Session conflicts have a panel of their own there. */
 export function checklistPreview(status) {
-  const items = status.overview.checklist;
+  const conflicts = new Set(unmutedConflicts(status).map((conflict) => conflict.code));
+  const items = status.overview.checklist.filter((item) => !conflicts.has(item.code));
   if (!items.length) return null;
-  return card("Checklist", h("a", { href: "/checklist" }, items.length > PREVIEWED ? `All ${items.length} items` : "Details"),
+  return card("Checklist", h("a", { href: "/checklist" }, items.length > PREVIEWED ? `All ${status.overview.checklist.length} items` : "Details"),
     h("ul", { class: "rows compact" }, items.slice(0, PREVIEWED).map((item) =>
       h("li", { class: "row", "data-key": item.code }, sign(term(SEVERITY, item.severity)[1]),
         h("p", { class: "row-text" }, h("a", { class: "row-title", href: "/checklist" }, capital(item.summary))),

@@ -1,5 +1,6 @@
 // The clusters view: each cluster, the connections to GitHub, and the daemon itself.
 
+import { conflictNote, conflictRows, conflictsIn, lacksSession } from "./conflicts.js";
 import { h } from "./dom.js";
 import { checks, findings, health, memberHealth, signals } from "./evidence.js";
 import { badge, card, dashboard, facts, fold, heading, poolLink, quiet, state, table } from "./parts.js";
@@ -24,6 +25,10 @@ export function clusters(status) {
 /** Return each cluster's health by name. A cluster whose API works and whose scale sets don't is not healthy. */
 export function clusterHealth(status) {
   const found = new Map(status.regions.flatMap((region) => region.clusters).map((item) => [item.name, health(item.verdict)]));
+  // A duplicate is in no pool, so no verdict covers its listener.
+  for (const { cluster: name } of (status.conflicts ?? []).flatMap((conflict) => conflict.contenders).filter(lacksSession)) {
+    if (found.get(name) === "healthy") found.set(name, "degraded");
+  }
   // During an outage of GitHub no job starts anywhere, which says nothing about a cluster.
   if (status.headline.whose === "github") return found;
   const members = status.pools.flatMap((pool) => pool.members);
@@ -44,23 +49,30 @@ function cluster(status, item, shown, members) {
   const drifted = item.drift.filter((check) => check.passed === false).map((check) => check.name);
   const unhealthy = members.filter((member) => ["failed", "degraded"].includes(member.verdict.health));
   const problem = item.verdict.findings[0]?.sentence ?? (unhealthy.length ? `Affects ${listed(unhealthy.map((member) => member.pool), 3)}` : "");
-  const note = [quiet(item.region), drifted.length ? [" ", badge([`Drift: ${listed(drifted, 3)}`, "warn"])] : null, problem ? h("span", { class: "cause" }, problem) : null];
+  const conflicts = conflictsIn(status, item.name);
+  const note = [item.region === item.name ? null : quiet(item.region), drifted.length ? [" ", badge([`Drift: ${listed(drifted, 3)}`, "warn"])] : null,
+    [problem, conflictNote(conflicts, item.name)].filter(Boolean).map((text) => h("span", { class: "cause" }, text))];
   const failover = canFailOver(status);
-  const pools = `${failover ? `Open for ${item.serves.length} of ` : ""}${count(members.length, "pool")}`;
+  const pools = [
+    members.length || !conflicts.length ? `${failover ? `Open for ${item.serves.length} of ` : ""}${count(members.length, "pool")}` : "",
+    conflicts.length ? count(conflicts.length, "session conflict") : "",
+  ].filter(Boolean).join(", ");
   const role = (cell) => (failover ? [cell] : []);
   return entry(`cluster/${item.name}`, term(HEALTH, shown), item.name, note, pools, () => [
     findings(item.verdict),
+    conflicts.length ? conflictRows(conflicts) : null,
     facts([
       ["Last polled", when(item.observed_at, "Never")],
       ["ARC controller", item.controllers?.map((each) => `${each.version} (${each.ready} of ${each.wanted} ready)`).join(", ") || (item.controllers ? "Not found" : "No data")],
-      ["Listener starts", item.listener_starts ?? "No data"],
+      // The count leaves out listeners in no pool, so it would contradict a duplicate's crash loop.
+      !conflicts.length && ["Listener starts", item.listener_starts ?? "No data"],
       status.grafana_url && ["Dashboard", dashboard(status, "cluster", item.name)],
       ...unreadable(item.gaps),
     ]),
-    table(`Pools in ${item.name}`, ["Pool", ...role("Role"), "State"], members.slice(0, ROWS).map((member) =>
-      [poolLink(member.pool), ...role(term(ROLE, shownRole(member))[0]), state(term(SERVICE, member.state))])),
-    item.scale_sets ? table(`Scale sets in ${item.name}`, ["Scale set", "ID", "Runner group", "Phase", "ARC"], item.scale_sets.slice(0, ROWS).map((each) =>
-      [each.scale_set, each.id, each.group || "Default", each.phase || null, each.version || null])) : null,
+    members.length ? table(`Pools in ${item.name}`, ["Pool", ...role("Role"), "State"], members.slice(0, ROWS).map((member) =>
+      [poolLink(member.pool), ...role(term(ROLE, shownRole(member))[0]), state(term(SERVICE, member.state))])) : null,
+    item.scale_sets ? table(`Scale sets in ${item.name}`, ["Scale set", "Namespace", "ID", "Runner group", "Phase", "ARC"], item.scale_sets.slice(0, ROWS).map((each) =>
+      [each.scale_set, each.namespace, each.id, each.group || "Default", each.phase || null, each.version || null])) : null,
     checks("Installation checks", item.drift),
     signals(item.verdict.signals),
   ]);

@@ -30,7 +30,8 @@ export function findings(verdict) {
 function finding(item) {
   return h("div", { class: `finding edge-${term(SEVERITY, item.severity)[1]}` },
     h("p", {}, h("strong", {}, withCode(item.sentence))),
-    hints(item.hints),
+    item.warning ? h("p", {}, item.warning) : null,
+    hints(item.hints.filter((hint) => hint !== item.warning)),
     evidence(item.evidence),
     h("p", { class: "quiet" }, "Clears when ", sentence(item.would_change)),
     h("p", { class: "quiet" }, item.since === null ? null : ["Started ", when(item.since), " · "], external(item.runbook_url, `Runbook: ${item.code}`)));

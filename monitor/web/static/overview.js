@@ -2,6 +2,7 @@
 
 import { silence } from "./api.js";
 import { checklistPreview } from "./checklist.js";
+import { conflictsPreview } from "./conflicts.js";
 import { h } from "./dom.js";
 import { openIncidents } from "./incidents.js";
 import { jobField } from "./job.js";
@@ -21,6 +22,7 @@ export function overview(status) {
     silence() === null ? summary(status) : null,
     incidents.length ? card("Open incidents", h("a", { href: "/incidents" }, more), openIncidents(status, incidents.slice(0, INCIDENTS_SHOWN))) : null,
     mitigated.length ? card("Mitigated incidents", incidents.length ? null : h("a", { href: "/incidents" }, more), openIncidents(status, mitigated.slice(0, INCIDENTS_SHOWN))) : null,
+    conflictsPreview(status),
     h("div", { class: "side-by-side", "data-key": "side-by-side" }, checklistPreview(status), notices(status)),
     enabled("explain") ? jobField() : null,
     incidents.length || mitigated.length ? [poolTable(status), week] : [week, poolTable(status)],

@@ -2,8 +2,9 @@
 
 import { option, setOptions, withOptions } from "./address.js";
 import { sparkline } from "./chart.js";
+import { unmutedConflicts } from "./conflicts.js";
 import { h } from "./dom.js";
-import { badge, card, empty, missing, poolLink, quiet, sign, state } from "./parts.js";
+import { badge, card, empty, missing, poolLink, poolPath, quiet, sign, state } from "./parts.js";
 import { span } from "./time.js";
 import { SERVICE, SERVICE_MEANING, STANDBY, canFailOver, count, listed, percent, rank, term } from "./words.js";
 
@@ -22,8 +23,9 @@ const COLUMNS = {
 };
 
 export function poolTable(status) {
-  const all = status.overview.pools;
-  const rows = sorted(matching(status));
+  const conflicts = new Set(unmutedConflicts(status).flatMap((conflict) => conflict.pools));
+  const all = status.overview.pools.map((row) => ({ ...row, conflict: conflicts.has(row.name) }));
+  const rows = sorted(matching(status, all));
   const shown = option("all") ? rows : rows.slice(0, SHOWN);
   const only = Boolean(option("look"));
   const tools = [
@@ -48,7 +50,7 @@ function columnsFor(status) {
 
 /** An overflow is routine, so it is no reason for attention. */
 function needsAttention(row) {
-  return Boolean(row.incident) || ["down", "stalled", "unknown"].includes(row.state)
+  return Boolean(row.incident) || row.conflict || ["down", "stalled", "unknown"].includes(row.state)
     || (["slow", "full"].includes(row.state) && !row.overflow.length) || ["not ready", "disabled", "unknown"].includes(row.standby);
 }
 
@@ -61,9 +63,9 @@ function negative(value) {
   return value === null ? null : -value;
 }
 
-function matching(status) {
+function matching(status, all) {
   const words = option("filter").toLowerCase().split(/\s+/).filter(Boolean);
-  const rows = option("look") ? status.overview.pools.filter(needsAttention) : status.overview.pools;
+  const rows = option("look") ? all.filter(needsAttention) : all;
   if (!words.length) return rows;
   const texts = new Map(status.pools.map((pool) =>
     [pool.name, [pool.name, ...pool.members.flatMap((member) => [member.cluster, member.region, member.group])].join(" ").toLowerCase()]));
@@ -108,7 +110,8 @@ export function poolState(row) {
 
 function stateCell(row) {
   return [state(poolState(row), SERVICE_MEANING[row.state]),
-    row.incident ? [" ", h("a", { class: "badge tone-bad", href: `/incidents/${row.incident}` }, "Incident")] : null];
+    row.incident ? [" ", h("a", { class: "badge tone-bad", href: `/incidents/${row.incident}` }, "Incident")] : null,
+    row.conflict ? [" ", h("a", { class: "badge tone-warn", href: poolPath(row.name) }, "Conflict")] : null];
 }
 
 function activeCell(row) {

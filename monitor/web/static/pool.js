@@ -2,6 +2,7 @@
 
 import { allSwitches } from "./activity.js";
 import { poolCapacity } from "./capacity.js";
+import { poolConflicts } from "./conflicts.js";
 import { h } from "./dom.js";
 import { evidence, findings } from "./evidence.js";
 import { closed, openIncidents, pastIncidents } from "./incidents.js";
@@ -33,6 +34,7 @@ export function pool(status, name) {
     open.length ? card("Open incident", null, openIncidents(status, open)) : null,
     mitigated.length ? card("Mitigated incident", null, openIncidents(status, mitigated)) : null,
     notices(status, name),
+    poolConflicts(status, name),
     keyFigures(item, row),
     pipelines(item),
     poolCapacity(item),

@@ -1,6 +1,7 @@
 // The state of the whole fleet in one line, and the health of the clusters, GitHub and the daemon.
 
 import { clusterHealth, daemonProblem } from "./clusters.js";
+import { unmutedConflicts } from "./conflicts.js";
 import { h } from "./dom.js";
 import { health } from "./evidence.js";
 import { enabled, sign, withCode, withCommands } from "./parts.js";
@@ -23,6 +24,12 @@ export function overall(status) {
     const size = level === "ok" ? covered : `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
     const overflows = pools.filter((row) => row.overflow.length).length;
     return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
+  }
+  const conflicts = unmutedConflicts(status);
+  if (canWait && conflicts.length) {
+    // The panel of the conflicts says what their sentence does.
+    const more = conflicts.some((conflict) => conflict.sentence === sentence) ? "" : sentence;
+    return { title: count(conflicts.length, "session conflict"), tone: "warn", detail: `${title}. ${more}`.trim() };
   }
   if (canWait) return { title: "No open incidents", tone: "warn", detail: `${title}. ${sentence}`.trim() };
   return { title, tone: level, detail: sentence };

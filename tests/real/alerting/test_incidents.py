@@ -121,7 +121,12 @@ OUTAGES = {
     ),
     "duplicate": Outage(
         duplicate,
-        ("installed twice: linux in eu-west", "Outside peak hours", "`helm ", "Resolved: The same scale set"),
+        (
+            "installed twice (409 Conflict): linux in eu-west",
+            "Outside peak hours",
+            "`helm ",
+            "Resolved: The same scale set",
+        ),
         (),
     ),
     "GitHub": Outage(

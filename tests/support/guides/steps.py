@@ -72,6 +72,7 @@ ELSEWHERE = [
         select("docs/deploy.md", starts="helm test ") + select("deploy/chart/README.md", starts="helm test "),
     ),
     ("tests/unit/tools/test_alert_rules.py", "^sed .*", 2, select("docs/alerts.md")),
+    ("tests/e2e/commands/test_fix_the_409.py", '"docs/fix-the-409.md"', 6, select("docs/fix-the-409.md")),
     ("tests/e2e/commands/test_guide.py", '"two-regions.md"', 5, select("docs/two-regions.md", "Test it")),
     (
         "tests/e2e/docs/test_by_hand.py",

@@ -3,9 +3,11 @@
 import sys
 import tempfile
 from decimal import Decimal
+from pathlib import Path
 
 from playwright.sync_api import sync_playwright
 from support import samples
+from support.e2e.conflicts import in_conflict
 from support.paths import ROOT
 from support.samples.fleet import CONNECTION, pool_of
 from support.web import fleets
@@ -38,10 +40,16 @@ def demo_weeks(store):
     return samples.all_healthy(NOW, Fleet({"east-1": Cluster("east-1", "us-east")}, pools, (CONNECTION,)))
 
 
+def conflict(_store):
+    with tempfile.TemporaryDirectory() as folder:
+        return aside(in_conflict(Path(folder))).status
+
+
 PICTURES = {
     "status-page": (large(fleets.busy_day), "", ".pools", 900),
     "status-page-pool": (large(fleets.healthy_day), f"pools/{POOL}", ".plot", 900),
     "status-page-usage": (demo_weeks, "usage", ".plot", 860),
+    "status-page-conflict": (conflict, "pools/linux", ".session", 900),
 }
 """By name: what fills the store and returns the status, the path, an element to wait for, and the height."""
 
@@ -66,8 +74,8 @@ def main() -> None:
                 )
                 page.locator("#link[data-state=live]").wait_for()
                 page.locator(loaded).first.wait_for()
-                # The sample pool has no job log, so only its charts are worth showing.
-                shown = page.locator("section:has(.plot)").last if path.startswith("pools/") else page
+                # The sample pool has no job log, so only the panel with that element is worth showing.
+                shown = page.locator(f"section:has({loaded})").last if path.startswith("pools/") else page
                 shown.screenshot(path=FOLDER / f"{name}.png")
                 page.close()
             aside(store.close())

@@ -56,10 +56,10 @@ def with_past(status: Status, pool: str) -> Status:
     return replace(status, records=records)
 
 
-def aside(coroutine: Coroutine[Any, Any, None]) -> None:
+def aside(coroutine: Coroutine[Any, Any, Any]) -> Any:
     """Run a coroutine in a thread of its own, since the browser has an event loop in this one."""
     with ThreadPoolExecutor(1) as thread:
-        thread.submit(asyncio.run, coroutine).result()
+        return thread.submit(asyncio.run, coroutine).result()
 
 
 def fill(store: SqliteStore, status: Status, pools: Sequence[str]) -> None:

@@ -74,7 +74,7 @@ async def test_init_keeps_the_holder_of_the_session_and_check_prints_the_finding
         found = await fleet.init(*contexts)
         assert members(found) == [holder]
     [finding] = [problem for problem in problems(found) if problem.code == "DuplicateScaleSet"]
-    assert f"uninstall linux from cluster {loser}" in finding.hints[3]
+    assert f"uninstall linux from namespace arc-runners in cluster {loser}" in finding.hints[3]
     # A configuration whose member is the crashing installation gets the same advice.
     for text in (found.text, found.text.replace(f"cluster: {holder}", f"cluster: {loser}")):
         rows = await fleet.check(text)
