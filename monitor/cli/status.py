@@ -302,11 +302,12 @@ def _print_history(config: Path | None, pool: str, limit: int | None, since: str
 
     import msgspec
 
+    from monitor.cli.status_source import monitored_settings
     from monitor.status.switches import history_doc
     from monitor.terminal.status import history_table
 
     begin = time.time() - _seconds(since) if since else 0.0
-    entries = asyncio.run(_history(config, pool, _WHOLE_HISTORY if since else limit or 50))
+    entries = asyncio.run(_history(monitored_settings(config), pool, _WHOLE_HISTORY if since else limit or 50))
     if since and entries and entries[-1].at > begin and len(entries) >= _FULL_HISTORY:
         typer.echo(
             "arc-monitor: older entries are no longer stored; use 'report --since' to see older incidents", err=True
@@ -494,10 +495,7 @@ def _staleness(document: "StatusDocument") -> str:
     return f"the data is {duration(seconds)} old; is the daemon running?" if seconds > STALE_AFTER else ""
 
 
-async def _history(config: Path | None, pool: str, limit: int) -> "tuple[HistoryEntry, ...]":
-    from monitor.cli.status_source import monitored_settings
-
-    settings = monitored_settings(config)
+async def _history(settings: "Settings", pool: str, limit: int) -> "tuple[HistoryEntry, ...]":
     if pool and pool not in settings.fleet.pools:
         raise Permanent(f"unknown pool {pool!r}. Configured pools: {', '.join(settings.fleet.pools)}")
     from monitor.cli.status_source import open_store
