@@ -50,6 +50,12 @@ clusters:
     # Use the pod's service account instead of a kubeconfig. Set this for the cluster that
     # arc-monitor runs in.
     #in_cluster: false
+    # Context in the kubectl and helm commands that arc-monitor prints. Set it if operators reach
+    # the cluster in another way than the daemon does. See docs/on-call.md.
+    #operator_context: admin@eu-west
+    # Kubeconfig file in those commands, if operator_context isn't in the default one. The daemon
+    # never reads it.
+    #operator_kubeconfig: ~/.kube/production
     # Namespace of the ARC controller and its listeners. Default: all namespaces.
     controller_namespace: arc-systems
     # Namespaces of the AutoscalingRunnerSets. Default: all namespaces.

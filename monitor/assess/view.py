@@ -28,6 +28,7 @@ from monitor.model.github import (
     ScaleSetReading,
     StatusObservation,
 )
+from monitor.model.kubectl import Kubectl
 from monitor.model.kubernetes import (
     ClusterObservation,
     Controller,
@@ -174,7 +175,7 @@ class ClusterView:
         observation: the newest observation; None if it is too old or the API was unreachable.
         controllers: the ARC controllers; None if not read.
         unknown: the missing parts, each with its reason.
-        context: the kubeconfig's context, if one is configured; else commands use the cluster's name.
+        kubectl: how printed commands reach it.
     """
 
     name: str
@@ -185,7 +186,7 @@ class ClusterView:
     memory: ClusterMemory
     controllers: tuple[Controller, ...] | None = None
     unknown: tuple[str, ...] = ()
-    context: str = ""
+    kubectl: Kubectl = field(default_factory=Kubectl)
 
     @property
     def subject(self) -> Subject:
@@ -217,8 +218,12 @@ class ClusterView:
     @property
     def names(self) -> dict[str, str]:
         """Return the names for hints."""
-        names = {"cluster": self.name, "context": self.context or self.name, "region": self.region}
-        return names | _controller_names(self.controllers)
+        names = {"cluster": self.name, "region": self.region}
+        return (
+            names
+            | {"context": self.kubectl.context, "kubeconfig": self.kubectl.kubeconfig}
+            | _controller_names(self.controllers)
+        )
 
 
 def _controller_names(controllers: tuple[Controller, ...] | None) -> dict[str, str]:

@@ -127,7 +127,7 @@ def _cluster(name: str, memory: Memory, snapshot: Snapshot, fleet: Fleet, now: f
     return ClusterView(
         name=name,
         region=fleet.clusters[name].region,
-        context=fleet.clusters[name].context,
+        kubectl=fleet.clusters[name].kubectl,
         at=at,
         signal=signal,
         observation=observation if readable else None,

@@ -41,11 +41,11 @@ from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
 from monitor.model.github import GitHubObservation, Job, JobRouting, folded
 from monitor.model.job_place import ClusterReading, JobPlace, JobReading, MemberRecord, RunnerTrace
+from monitor.model.kubectl import Kubectl
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Settings
 from monitor.model.signal import Answer
-from monitor.model.text import quoted
 from monitor.model.urls import GitHubUrl, JobAddress
 from monitor.observe.github.api.auth import GhToken
 from monitor.observe.github.api.client import GitHubClient
@@ -172,7 +172,7 @@ async def _clusters(
         github = await _poll_github(client, settings, seen, reading, job, clock)
         result = await diagnose(settings.fleet, seen, github, probes, clock)
         latest, assessment = dict(result.clusters), result.assessment
-    commands = {name: _kubectl(access) for name, access in sources.clusters.items()}
+    commands = {name: _kubectl(name, sources).command for name in sources.clusters}
     fleet = settings.fleet if settings else None
     scale_sets = [
         installed
@@ -262,19 +262,23 @@ def _settings(read: Mapping[str, ClusterObservation], sources: Sources) -> Setti
     if sources.settings is not None and not sources.contexts:
         return after_one_poll(sources.settings, read) if sources.settings.discovery.enabled else sources.settings
     found = [
-        FoundCluster(name, sources.clusters[name].context, tuple(s for s in seen.scale_sets or () if not s.deleting))
+        FoundCluster(
+            name,
+            sources.clusters[name].context,
+            tuple(s for s in seen.scale_sets or () if not s.deleting),
+            sources.kubeconfig,
+        )
         for name, seen in read.items()
     ]
     found = [one for one in found if one.scale_sets]
     return parse(draft(found), SOURCE) if found else None
 
 
-def _kubectl(access: ClusterAccess) -> str:
-    """Return ``kubectl`` with the options for a cluster."""
-    parts = ["kubectl"]
-    parts += [f"--kubeconfig {quoted(access.kubeconfig)}"] if access.kubeconfig else []
-    parts += [f"--context {quoted(access.context or access.name)}"] if access.context or not access.kubeconfig else []
-    return " ".join(parts)
+def _kubectl(name: str, sources: Sources) -> Kubectl:
+    """Return how printed commands reach a cluster."""
+    if sources.settings is not None and not sources.contexts:
+        return sources.settings.fleet.clusters[name].kubectl
+    return Kubectl(sources.clusters[name].context, sources.clusters[name].kubeconfig)
 
 
 # The connection to GitHub.

@@ -353,6 +353,18 @@ class ClusterSection(Section):
         description="Use the pod's service account instead of a kubeconfig. Set this for the cluster that arc-monitor"
         " runs in.",
     )
+    operator_context: Text | None = Field(
+        default=None,
+        description="Context in the kubectl and helm commands that arc-monitor prints. Set it if operators reach the"
+        " cluster in another way than the daemon does. See docs/on-call.md.",
+        examples=["admin@eu-west"],
+    )
+    operator_kubeconfig: FilePath | None = Field(
+        default=None,
+        description="Kubeconfig file in those commands, if operator_context isn't in the default one. The daemon never"
+        " reads it.",
+        examples=["~/.kube/production"],
+    )
     controller_namespace: Text | None = Field(
         default=None,
         description="Namespace of the ARC controller and its listeners. Default: all namespaces.",

@@ -199,7 +199,7 @@ def settings_of(root: Root, source: str) -> Settings:
     base = Path(source).absolute().parent
     return Settings(
         source=source,
-        fleet=_fleet(root),
+        fleet=_fleet(base, root),
         clusters={
             name: ClusterAccess(
                 name=name,
@@ -244,12 +244,28 @@ def _discovery(root: Root) -> DiscoverySettings:
     return DiscoverySettings(True, section.exclude, _policy_of(**dict(root.defaults)), root.status_page.url)
 
 
-def _fleet(root: Root) -> Fleet:
+_DAEMONS_OWN = "/etc/arc-monitor/"
+"""Where the chart, the manifests and the systemd unit keep the daemon's credentials. Operators don't have them."""
+
+
+def _cluster(base: Path, root: Root, name: str) -> Cluster:
+    """Return a cluster, with the kubeconfig and context by which an operator reaches it."""
+    section = root.clusters[name]
+    region = section.region or name
+    if section.operator_context or section.operator_kubeconfig:
+        context = section.operator_context or ""
+        return Cluster(name, region, context, _path(base, section.operator_kubeconfig), current=not context)
+    kubeconfig, context = _path(base, section.kubeconfig), section.context or ""
+    if section.in_cluster or kubeconfig.startswith(_DAEMONS_OWN):
+        # The operator's context is unknown. Of several clusters, the current one may be another, and some commands
+        # delete things. They get the cluster's name, so that they fail rather than change the wrong cluster.
+        return Cluster(name, region, context, current=section.in_cluster and len(root.clusters) == 1)
+    return Cluster(name, region, context, kubeconfig, current=not context)
+
+
+def _fleet(base: Path, root: Root) -> Fleet:
     return Fleet(
-        clusters={
-            name: Cluster(name, section.region or name, section.context or "")
-            for name, section in root.clusters.items()
-        },
+        clusters={name: _cluster(base, root, name) for name in root.clusters},
         pools={name: _pool(root, name, pool) for name, pool in root.pools.items()},
         connections=tuple(name for name, section in root.github.items() if credential_keys(section)),
         timing=resolve(root.timing),

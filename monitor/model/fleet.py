@@ -10,6 +10,7 @@ from decimal import Decimal
 from enum import StrEnum
 from sys import intern
 
+from monitor.model.kubectl import Kubectl
 from monitor.model.member_name import member_name
 from monitor.model.mute import Mute
 
@@ -221,12 +222,21 @@ class Cluster:
     """One Kubernetes cluster with ARC. Clusters of a region fail together.
 
     Attributes:
-        context: the configured kubeconfig context, for ``kubectl --context`` in hints.
+        context: the kubeconfig context for printed commands; empty for the cluster's name.
+        kubeconfig: the file for printed commands; empty for the default places.
+        current: printed commands use the current context instead.
     """
 
     name: str
     region: str
     context: str = ""
+    kubeconfig: str = ""
+    current: bool = False
+
+    @property
+    def kubectl(self) -> Kubectl:
+        """How printed commands reach it."""
+        return Kubectl("" if self.current else self.context or self.name, self.kubeconfig)
 
 
 @dataclass(frozen=True, slots=True)

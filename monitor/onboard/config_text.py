@@ -4,7 +4,7 @@ Missing information is marked in the text by comments that start with a question
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass, replace
 
 from monitor.config.recommended import OVERFLOW, REPEATABLE_COST, REPEATABLE_GAIN, RESCUE, patterns
 from monitor.config.rendering import flow
@@ -55,6 +55,8 @@ class ClusterEntry:
     kubeconfig: str = ""
     context: str = ""
     listener_metrics: bool = False
+    operator_context: str = ""
+    operator_kubeconfig: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,7 +165,7 @@ def _clusters(clusters: Sequence[ClusterEntry]) -> Iterator[str]:
     if any(cluster.listener_metrics for cluster in clusters):
         yield "  # listener_metrics provides queue times and job results. It requires get permission on pods/proxy."
     for cluster in clusters:
-        keys = {key: getattr(cluster, key) for key in ("region", "kubeconfig", "context", "listener_metrics")}
+        keys = asdict(replace(cluster, name=""))
         yield f"  {flow(cluster.name)}: {flow({key: value for key, value in keys.items() if value})}"
     if len(clusters) > 1 and not all(cluster.region for cluster in clusters):
         yield "  # ? Add the same 'region: NAME' to clusters that can fail together."

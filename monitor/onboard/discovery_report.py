@@ -19,6 +19,7 @@ from monitor.assess.runner_causes import cause, controller_cause
 from monitor.assess.view import steady_after
 from monitor.model.fleet import GateRef, Member, Thresholds
 from monitor.model.github import GitHubObservation, Visibility
+from monitor.model.kubectl import Kubectl
 from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
 from monitor.model.pipeline import Pipeline
 from monitor.model.settings import Settings
@@ -245,8 +246,7 @@ def problems(found: Discovery) -> tuple[Problem, ...]:
 def kubectl_for(found: Discovery, name: str) -> str:
     """Return kubectl with the options for a cluster."""
     access = found.facts[name].access
-    config = f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
-    return f"kubectl{config} --context {quoted(access.context)}"
+    return Kubectl(access.context, access.kubeconfig).command
 
 
 def _left_out(found: Discovery) -> Iterator[Problem]:

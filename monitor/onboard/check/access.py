@@ -9,10 +9,11 @@ from monitor.assess.checks import controller
 from monitor.assess.view import ClusterView
 from monitor.model.fleet import Mode
 from monitor.model.github import GitHubObservation, ServiceStatus, StatusObservation
+from monitor.model.kubectl import Kubectl
 from monitor.model.runner_versions import version_key
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, StoreSettings
 from monitor.model.signal import Answer, UnknownCause
-from monitor.model.text import DAY, count, date, duration, listed, quoted
+from monitor.model.text import DAY, count, date, duration, listed
 from monitor.model.urls import Scope, gh
 from monitor.observe.github.api.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
@@ -25,7 +26,7 @@ KINDS = ("autoscalingrunnersets", "autoscalinglisteners", "ephemeralrunnersets",
 NEEDED = "v1alpha1"
 _CRDS = (
     "install ARC's CRDs: helm show crds"
-    " oci://ghcr.io/actions/actions-runner-controller-charts/gha-runner-scale-set-controller | kubectl{at} apply"
+    " oci://ghcr.io/actions/actions-runner-controller-charts/gha-runner-scale-set-controller | {kubectl} apply"
     " --server-side -f -"
 )
 
@@ -33,7 +34,7 @@ _CRDS = (
 def cluster_rows(facts: ClusterFacts, view: ClusterView, now: float) -> Iterator[Row]:
     """Return all checks of one cluster."""
     area = Area(f"cluster {facts.name}")
-    yield area.of("reachable", facts.reached, f"kubectl{_at(facts.access)} get --raw /version")
+    yield area.of("reachable", facts.reached, f"{_kubectl(facts.access)} get --raw /version")
     if not facts.reached.passed:
         for check in ("custom resources", "rights", "clock", "controller", "listeners"):
             yield area.unknown(check, "skipped: API unreachable")
@@ -47,12 +48,9 @@ def cluster_rows(facts: ClusterFacts, view: ClusterView, now: float) -> Iterator
     yield _listeners(area, facts)
 
 
-def _at(access: ClusterAccess) -> str:
-    """Return kubectl's options for the cluster, from its configuration."""
-    if access.in_cluster:
-        return ""
-    config = f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
-    return f"{config} --context {quoted(access.context)}" if access.context else config
+def _kubectl(access: ClusterAccess) -> str:
+    """Return kubectl with the daemon's own credentials, which are what these checks test."""
+    return Kubectl(access.context, access.kubeconfig).command
 
 
 def _cluster_credential(area: Area, facts: ClusterFacts, now: float) -> Iterator[Row]:
@@ -69,7 +67,7 @@ def _cluster_credential(area: Area, facts: ClusterFacts, now: float) -> Iterator
 
 
 def _kinds(area: Area, facts: ClusterFacts) -> Row:
-    check, hint = "custom resources", _CRDS.format(at=_at(facts.access))
+    check, hint = "custom resources", _CRDS.format(kubectl=_kubectl(facts.access))
     if facts.kinds is None:
         return area.unknown(check, "can't list API resources")
     missing = [kind for kind in KINDS if kind not in facts.kinds]
@@ -106,7 +104,7 @@ def _right(area: Area, right: Right, access: ClusterAccess) -> Row:
     space = f"-n {right.namespace}" if right.namespace else "-A"
     hint = (
         f"add {json.dumps(rule)} to the daemon's {('Role' if right.namespace else 'ClusterRole')}; verify with "
-        f"kubectl{_at(access)} auth can-i {right.verb} {asked} {space}"
+        f"{_kubectl(access)} auth can-i {right.verb} {asked} {space}"
     )
     if right.missed:
         return area.recommended(check, f"not allowed {where}, so {right.missed}", hint)
@@ -128,7 +126,7 @@ def _cluster_clock(area: Area, skew: float | None) -> Row:
 
 def _controller(area: Area, access: ClusterAccess, view: ClusterView) -> Row:
     found = controller(view)
-    hint = f"kubectl{_at(access)} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller"
+    hint = f"{_kubectl(access)} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller"
     if view.controllers == ():
         where = f" in namespace {access.controller_namespace}" if access.controller_namespace else ""
         return area.failed("controller", f"{found.text}{where}", hint)
@@ -146,7 +144,7 @@ def _namespace(area: Area, facts: ClusterFacts) -> Iterator[Row]:
         text = f"found {count(len(sets), 'scale set')} but no listeners in namespace {wanted}"
         hint = (
             f"set clusters.{facts.name}.controller_namespace to the namespace shown by "
-            f"kubectl{_at(facts.access)} get autoscalinglisteners.actions.github.com -A"
+            f"{_kubectl(facts.access)} get autoscalinglisteners.actions.github.com -A"
         )
         yield area.failed("controller namespace", text, hint)
 
@@ -160,7 +158,7 @@ def _listeners(area: Area, facts: ClusterFacts) -> Row:
     down = sorted(one.name for one in wanted if one.name not in running)
     text = f"{len(wanted) - len(down)} of {len(wanted)} running"
     if down:
-        hint = f"kubectl{_at(facts.access)} -n {wanted[0].namespace} get pods {down[0]}"
+        hint = f"{_kubectl(facts.access)} -n {wanted[0].namespace} get pods {down[0]}"
         return area.warned("listeners", f"{text}; down: {', '.join(down)}", hint)
     return Row(area.name, "listeners", Result.PASS, text)
 

@@ -39,7 +39,15 @@ def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str)
     )
     connection = ConnectionEntry(survey.connection, survey.url.url, (_credentials(survey, choices),), survey.sentinels)
     clusters = [
-        ClusterEntry(cluster.name, cluster.region, kubeconfig_of(cluster), listener_metrics=cluster.metrics)
+        ClusterEntry(
+            cluster.name,
+            cluster.region,
+            kubeconfig_of(cluster),
+            listener_metrics=cluster.metrics,
+            # The daemon's own account may only read, so printed commands use the operator's.
+            operator_context=cluster.context,
+            operator_kubeconfig=survey.kubeconfig,
+        )
         for cluster in target.clusters
     ]
     pools = [_pool(survey, target, pool, branch) for pool in target.pools]

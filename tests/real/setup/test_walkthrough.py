@@ -69,7 +69,15 @@ async def assert_config_init_agrees(site):
     planned = yaml.safe_load((site.plan / "config.yaml").read_text().replace("mode: auto", "mode: propose"))
     for config in (found, planned):
         for entry in (entry for section in ("github", "clusters", "pools") for entry in config[section].values()):
-            for key in ("app", "token_file", "kubeconfig", "context", "canary_workflow"):
+            for key in (
+                "app",
+                "token_file",
+                "kubeconfig",
+                "context",
+                "operator_context",
+                "operator_kubeconfig",
+                "canary_workflow",
+            ):
                 entry.pop(key, None)
     # An example, and no recommendation.
     assert found.pop("notify") == {"slack": {"url_file": "slack-url", "digest": "09:00 UTC"}}

@@ -112,13 +112,20 @@ class Kubectl:
         verb, *rest = words.rest
         if verb == "config":
             return "\n".join(self._apis)
-        context, namespace = words.options["--context"], words.options.get("-n", "")
+        context, namespace = self._context(words, "--context"), words.options.get("-n", "")
         return await getattr(self, f"_do_{verb}")(context, namespace, rest, words.options)
+
+    def _context(self, words: Words, option: str) -> str:
+        """Return the context that a command uses. The first cluster is the current one."""
+        context = words.options.get(option, next(iter(self._apis)))
+        if context not in self._apis:
+            raise Failed(f'error: context "{context}" does not exist')
+        return context
 
     async def helm(self, arguments: list[str]) -> str:
         """Run a Helm command and return its output; raises Failed."""
         words = Words.of(arguments)
-        context = words.options["--kube-context"]
+        context = self._context(words, "--kube-context")
         sets = self._list(context, "autoscalingrunnersets", "", {})
         released = {
             (at(one, r"metadata.annotations.meta\.helm\.sh/release-namespace"),
