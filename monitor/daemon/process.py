@@ -8,7 +8,7 @@ import gc
 import os
 import signal
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from functools import cache
 from typing import Final
 
@@ -90,6 +90,9 @@ FOLLOW_UP = "aftermath"
 JOB_LOG = "job-log"
 CONFIG = "config"
 MEMORY = "memory"
+
+FIRST_POLLS_AT_ONCE = 32
+"""Targets whose first poll runs at the same time; each may start a login plugin. Later polls are spread over time."""
 
 CONFIG_CHECK_EVERY = 2.0
 """Seconds between two checks of the configuration file. A change is applied once two checks find the same content."""
@@ -188,6 +191,9 @@ class PollSchedule:
         self._polled: dict[str, float] = {}
         self._paced = (0.0, 0.0, 0.0)
         self._log = daemon.settings.log
+        self._first_polls: set[asyncio.Task[None]] = set()
+        self._slots = asyncio.Semaphore(FIRST_POLLS_AT_ONCE)
+        self._polling: set[str] = set()
         daemon.refitted = self.follow
 
     def start(self, reading: "ConfigReloader") -> None:
@@ -205,7 +211,11 @@ class PollSchedule:
             self._schedule.drop(name)
         for name, seconds in targets.items():
             if self._polled.get(name) != seconds:
-                self._schedule.every(seconds, name, functools.partial(daemon.poll, name))
+                self._schedule.every(seconds, name, functools.partial(self._poll, name))
+        if new := [name for name in targets if name not in self._polled]:
+            task = asyncio.create_task(self._poll_at_once(new))
+            self._first_polls.add(task)
+            task.add_done_callback(self._first_polls.discard)
         self._polled = targets
         paced = (timing.cycle, timing.lease, timing.poll)
         if paced != self._paced:
@@ -219,9 +229,36 @@ class PollSchedule:
             configure(daemon.settings.log)
             self._log = daemon.settings.log
 
+    async def _poll_at_once(self, targets: Sequence[str]) -> None:
+        """Poll new targets without waiting for their turn, and run an extra cycle to show the result."""
+
+        async def first_poll(target: str) -> None:
+            async with self._slots:
+                stats = self._daemon.board.polls.get(target)
+                if stats is not None and not stats.polls:
+                    await self._poll(target)
+
+        # The other sources go first: they are few, and would otherwise wait behind every cluster.
+        ordered = sorted(targets, key=lambda target: target.startswith("cluster/"))
+        for error in filter(None, await asyncio.gather(*map(first_poll, ordered), return_exceptions=True)):
+            log.error("first poll failed", error=repr(error))
+        await asyncio.shield(without_collection(self._daemon.take_turn))  # ``stop`` must not cut a cycle short
+
+    async def _poll(self, target: str) -> None:
+        """Poll a target, unless its first poll and its regular turn coincide."""
+        if target in self._polling:
+            return
+        self._polling.add(target)
+        try:
+            await self._daemon.poll(target)
+        finally:
+            self._polling.discard(target)
+
     def stop(self) -> None:
         """Start no more jobs."""
         self._schedule.stop()
+        for task in self._first_polls:
+            task.cancel()
 
     def close(self) -> None:
         """Close the schedule."""
