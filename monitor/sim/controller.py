@@ -27,7 +27,7 @@ class ControllerProcess:
     Attributes:
         seconds_per_pod: how long it takes to get to the next runner that needs a pod; 0 if it keeps up.
         pod_refusal: the API server's error for every new runner pod; empty if it accepts them.
-        secret_refusal: the API server's error for the Secret of every new runner; empty if it accepts them.
+        secret_refusals: the API server's error for the Secrets of new runners, by scale set; the empty name is for all.
         missing_secret: name of the scale sets' GitHub secret if that does not exist; else empty.
     """
 
@@ -38,7 +38,7 @@ class ControllerProcess:
         self._queue: deque[Action] = deque()
         self.seconds_per_pod = 0.0
         self.pod_refusal = ""
-        self.secret_refusal = ""
+        self.secret_refusals: dict[str, str] = {}
         self.missing_secret = ""
 
     def enqueue(self, work: Action) -> None:

@@ -582,7 +582,8 @@ class EphemeralRunner:
             self._log("Failed to create the pod", refusal)
             self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
-        if refusal := self.arc.controller.secret_refusal:
+        refusals = self.arc.controller.secret_refusals
+        if refusal := refusals.get(self.scale_set.name) or refusals.get(""):
             error = f"failed to create secret: failed to create jit secret: {refusal}"
             self.arc.controller.log_returned("EphemeralRunner", self.scale_set.namespace, self.name, error)
             self._retries += 1

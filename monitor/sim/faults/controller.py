@@ -58,13 +58,13 @@ class ControllerFaults(FaultGroup):
         for arc in self._arcs(cluster):
             arc.controller.pod_refusal = ""
 
-    def secrets_refused(self, *, cluster: str) -> Lasting:
+    def secrets_refused(self, *, cluster: str, scale_set: str = "") -> Lasting:
         """Forbid the controller to create runners' Secrets. Only controller-runtime logs that, ever more rarely."""
         for arc in self._arcs(cluster):
-            arc.controller.secret_refusal = _SECRETS_FORBIDDEN
+            arc.controller.secret_refusals[scale_set and arc.scale_set(scale_set).name] = _SECRETS_FORBIDDEN
         yield
         for arc in self._arcs(cluster):
-            arc.controller.secret_refusal = ""
+            arc.controller.secret_refusals.pop(scale_set, None)
 
     def init_container_fails(self, *, cluster: str, container: str = "setup") -> Lasting:
         """Let an init container of every runner pod exit with 1. ARC deletes the pod at once, and tries again."""
