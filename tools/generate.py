@@ -93,8 +93,8 @@ Every replica exports every metric, so aggregate with `max by (...)`. A follower
 from the leader's. The [recording rules](alerts.md#arc-monitor-recorded) select the leader's values.
 
 A *member* is a pool's scale set in one cluster. Each replica exports at most
-`30 * members + 14 * pools + 12 * clusters + 500` series, and usually far fewer. For 100 clusters and 2,500 pools with
-two members each, that is at most 186,700. The number of jobs, runners and repositories has no effect.
+`30 * members + 15 * pools + 12 * clusters + 500` series, and usually far fewer. For 100 clusters and 2,500 pools with
+two members each, that is at most 189,200. The number of jobs, runners and repositories has no effect.
 """
 ALERTS_HEAD = f"""\
 # Alerts
@@ -218,12 +218,20 @@ them from `tools/dashboards` to [`dashboards`](../dashboards).
 
 To import one, select *Dashboards > New > Import*, then choose the file and the Prometheus that scrapes arc-monitor. To
 provision them, copy `dashboards/provisioning/arc-monitor.yaml` to Grafana's `provisioning/dashboards` directory and
-mount the JSON files at the path that it specifies. The dashboards also need the [recording rules](alerts.md).
+mount the JSON files at the path that it specifies. With several replicas, also load the
+[recording rules](alerts.md), so that panels show the leader's values.
+
+Start with the fleet overview. Its first screen shows state, queued jobs, longest wait, runners, lost jobs and open
+incidents, and needs only one cluster and no GitHub token.
 
 - Use `Data source`, `Pool` and `Cluster` at the top of a dashboard to filter it. Links between dashboards keep the
   filter, and links from alerts select the affected pool and cluster.
 - With more than 30 scale sets, timelines show only the pools that were unhealthy in the selected time range.
-- An empty panel shows which setting it needs. The job startup heatmap needs Prometheus to scrape ARC's listeners.
+- Tiles and tables show the end of the selected time range. If the daemon wasn't running then, tiles are grey and show
+  "No data". Only totals over the time range, such as runner hours, keep their values.
+- A panel that needs a token, a second cluster or a setting names it while it is empty, or in the title of its row.
+- The dashboards are tested against Grafana's schema, rules taken from its source, and a real Prometheus. No test runs
+  Grafana itself.
 
 ## Panels and queries
 

@@ -18,6 +18,11 @@ STATE = gauge(
     "pool_state", "1 for the pool's current state (down, stalled, slow, full, serving, idle, unknown).", "pool", "state"
 )
 QUEUED = gauge("pool_queued_jobs", "Distinct jobs queued for the pool (a lower bound). Absent if unknown.", "pool")
+OLDEST = gauge(
+    "pool_oldest_job_seconds",
+    "Age of the pool's oldest queued job, or 0 if none is queued. Absent if unknown. Needs no GitHub token.",
+    "pool",
+)
 STRANDED = gauge(
     "pool_stranded_jobs",
     "Stranded jobs that arc-monitor is not re-running (a lower bound). Omitted if zero.",
@@ -113,7 +118,8 @@ def _now(status: Status, pool: Pool) -> Samples:
         for cluster, stranded in Counter(job.cluster for job in jobs.for_operator).items():
             yield STRANDED(pool.name, cluster, value=stranded)
         yield CUT_OFF(pool.name, value=_cut_off(status, jobs))
-        known = ((QUEUED, jobs.queued), (RUNNING, jobs.running), (LIMIT, jobs.limit))
+        oldest = None if jobs.queued is None else jobs.oldest(status.at) or 0.0
+        known = ((QUEUED, jobs.queued), (OLDEST, oldest), (RUNNING, jobs.running), (LIMIT, jobs.limit))
         yield from (metric(pool.name, value=value) for metric, value in known if value is not None)
     trend = current_trend(status.records, pool.name)
     for percentile in (50, 95):

@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.words import HEALTH, WHERE, findings, health, leaders_of_member, member, readable
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
+from tools.dashboards.words import HEALTH, RUNNER_STATES, WHERE, findings, health, member, member_health, readable
 
 
 def cluster_detail() -> dict[str, Any]:
@@ -30,7 +31,7 @@ def _health() -> list[Panel]:
             "Scale sets",
             "Health of each pool in the cluster.",
             "state-timeline",
-            {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
+            {WHERE: readable(member_health())},
             width=12,
             mapping=HEALTH,
             leads_to="arc-monitor-pool",
@@ -42,7 +43,7 @@ def _health() -> list[Panel]:
             {"finding": findings("code, subject, severity, reaction, rank", 'cluster=~"$cluster", pool=~"$pool|"')},
             width=24,
             height=6,
-            instant=True,
+            empty="No findings reported",
         ),
     ]
 
@@ -70,7 +71,7 @@ def _listeners() -> list[Panel]:
                 )
             },
             width=12,
-            instant=True,
+            empty="No findings reported",
         ),
     ]
 
@@ -87,6 +88,7 @@ def _capacity() -> list[Panel]:
             },
             unit="none",
             width=12,
+            colours=RUNNER_STATES,
         ),
         Panel(
             "Missing runners",
@@ -124,6 +126,6 @@ def _polling() -> list[Panel]:
             "Data that the latest poll couldn't read. It is treated as unknown, not as a failure.",
             "table",
             {"gap": 'max by (source, part) (arc_monitor_gap{source=~"cluster/($cluster)"})'},
-            instant=True,
+            empty="No gaps reported",
         ),
     ]

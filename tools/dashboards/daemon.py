@@ -2,7 +2,8 @@
 
 from typing import Any
 
-from tools.dashboards.builder import Panel, dashboard
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
 from tools.dashboards.words import HEALTH, LEADER, YES_NO
 
 _DAEMON_ONLY = "and on (instance, job) arc_monitor_build_info"
@@ -74,6 +75,7 @@ def _health() -> list[Panel]:
             {"{{instance}}": "time() - max by (instance) (arc_monitor_recording_last_success_timestamp_seconds)"},
             unit="s",
             alarm=300,
+            needs="a flight recording",
         ),
         Panel(
             "Last config reload successful",
@@ -87,7 +89,6 @@ def _health() -> list[Panel]:
             "Version of each replica. They should differ only during a rollout.",
             "table",
             {"version": "max by (instance, version, python) (arc_monitor_build_info)"},
-            instant=True,
         ),
     ]
 
@@ -100,6 +101,7 @@ def _polls() -> list[Panel]:
             "timeseries",
             {"{{target}}": "sum by (target) (rate(arc_monitor_poll_failures_total[$__rate_interval])) > 0"},
             unit="reqps",
+            empty="No failed polls reported",
         ),
         Panel(
             "Poll duration",
@@ -129,6 +131,7 @@ def _polls() -> list[Panel]:
             "timeseries",
             {"{{target}}": "sum by (target) (rate(arc_monitor_poll_skipped_total[$__rate_interval])) > 0"},
             unit="reqps",
+            empty="No skipped polls reported",
         ),
         Panel(
             "Undelivered alerts",
@@ -137,6 +140,7 @@ def _polls() -> list[Panel]:
             {"{{receiver}}": "max by (receiver) (arc_monitor_notify_pending)"},
             unit="none",
             alarm=1,
+            needs="a receiver for notifications",
         ),
         Panel(
             "Missing data",
@@ -145,7 +149,7 @@ def _polls() -> list[Panel]:
             {"gap": "max by (source, part) (arc_monitor_gap)"},
             width=24,
             height=6,
-            instant=True,
+            empty="No gaps reported",
         ),
     ]
 

@@ -2,45 +2,51 @@
 
 from typing import Any
 
-from monitor.model.fleet import Thresholds
 from monitor.model.verdict import Health
-from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import lost_jobs, pool_states, problems, runner_hours
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
+from tools.dashboards.records import lost_jobs, pool_states, present, problems, queue, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
+    FORECAST,
     GATE,
     HEALTH,
-    QUEUE,
+    STANDBY,
+    TOKEN,
     WANTED,
     WHERE,
     YES_NO,
     by_region,
     findings,
     health,
-    leaders_of_member,
+    leaders,
     leaders_of_pool,
     member,
+    member_health,
+    of_standbys,
     readable,
 )
 
 _RED_ABOVE_ZERO = [(None, "green"), (1.0, "red")]
+_LISTENERS = "a Prometheus that scrapes ARC's listeners"
 
 
 def fleet_overview() -> dict[str, Any]:
-    """Return the dashboard that an on-call engineer opens first."""
+    """Return the dashboard that an on-call engineer opens first. Its first screen needs only one cluster."""
     return dashboard(
         "arc-monitor: fleet overview",
         "arc-monitor-fleet",
         "Queue times, cluster and GitHub health, and the active cluster for each pool.",
         {
-            "User impact": [*_impact(), pool_states()],
+            "User impact": [*present(), pool_states(), *queue()],
             "Overview": _overview(),
             "Incidents and checklist": problems(),
-            "Gates: desired and actual": _gates(),
             "Scale sets": _members(),
             "Jobs and runners": [*_jobs(), lost_jobs()],
             "Runner hours": runner_hours(),
+            f"Failover (needs {STANDBY})": [*_failover(), *_gates()],
+            f"Job startup (needs {_LISTENERS})": [_startup_time()],
         },
     )
 
@@ -49,7 +55,7 @@ def _unhealthy_clusters() -> str:
     """Return the query for the clusters that the status page does not count as healthy."""
     # During an outage of GitHub no job starts anywhere, which says nothing about a cluster.
     github_down = f"{health('arc_monitor_github_health', 'connection')} == {Health.FAILED.value}"
-    scale_sets = f"(pool_cluster:arc_monitor_member_health:max unless on () {github_down})"
+    scale_sets = f"({health('arc_monitor_member_health', 'pool, cluster')} unless on () {github_down})"
     return f"sum(max by (cluster) ({health('arc_monitor_cluster_health', 'cluster')} or {scale_sets}) > bool 0)"
 
 
@@ -59,21 +65,10 @@ def _overview() -> list[Panel]:
             "arc-monitor",
             "Result of the daemon's self-checks. Automatic failover is on hold while it has no reliable data.",
             "stat",
-            {"observer": health("arc_monitor_observer_health", "job")},
-            width=4,
+            {"observer": health("arc_monitor_observer_health", "installation, job")},
             height=4,
             mapping=HEALTH,
             leads_to="arc-monitor-daemon",
-        ),
-        Panel(
-            "GitHub",
-            "Health of each GitHub connection. Automatic failover is on hold while GitHub is unhealthy.",
-            "stat",
-            {"{{connection}}": health("arc_monitor_github_health", "connection")},
-            width=4,
-            height=4,
-            mapping=HEALTH,
-            leads_to="arc-monitor-github",
         ),
         Panel(
             "Unhealthy clusters",
@@ -81,7 +76,6 @@ def _overview() -> list[Panel]:
             "stat",
             {"clusters": _unhealthy_clusters()},
             unit="none",
-            width=4,
             height=4,
             steps=_RED_ABOVE_ZERO,
             leads_to="arc-monitor-cluster",
@@ -90,20 +84,47 @@ def _overview() -> list[Panel]:
             "Unhealthy scale sets",
             "Scale sets that are degraded, down or have no data, counted once per cluster.",
             "stat",
-            {"members": "sum(pool_cluster:arc_monitor_member_health:max > bool 0)"},
+            {"members": f"sum({health('arc_monitor_member_health', 'installation, pool, cluster')} > bool 0)"},
             unit="none",
-            width=4,
             height=4,
             steps=_RED_ABOVE_ZERO,
             leads_to="arc-monitor-pool",
         ),
         Panel(
+            "Findings",
+            "The primary finding for each affected subject. Click a code to open its runbook.",
+            "table",
+            {
+                "finding": findings(
+                    "code, subject, severity, reaction", 'rank="chosen", pool=~"$pool|", cluster=~"$cluster|"'
+                )
+            },
+            width=20,
+            height=6,
+            empty="No findings reported",
+        ),
+        Panel(
+            "GitHub",
+            "Health of each GitHub connection. Automatic failover is on hold while GitHub is unhealthy.",
+            "stat",
+            {"{{connection}}": health("arc_monitor_github_health", "connection")},
+            width=4,
+            height=6,
+            mapping=HEALTH,
+            leads_to="arc-monitor-github",
+            needs=TOKEN,
+        ),
+    ]
+
+
+def _failover() -> list[Panel]:
+    return [
+        Panel(
             "Switches needed",
             "Pools that need a switch, including those with one in progress.",
             "stat",
-            {"pools": "sum(pool_cluster:arc_monitor_switch_wanted:max)"},
+            {"pools": f"sum({leaders('arc_monitor_switch_wanted', 'installation, pool')})"},
             unit="none",
-            width=4,
             height=4,
             steps=[(None, "green"), (1.0, "purple")],
             leads_to="arc-monitor-switches",
@@ -119,7 +140,6 @@ def _overview() -> list[Panel]:
                 "or 0 * count(arc_monitor_member_health)"
             },
             unit="none",
-            width=4,
             height=4,
             steps=[(None, "green"), (1.0, "orange")],
             leads_to="arc-monitor-pool",
@@ -130,24 +150,21 @@ def _overview() -> list[Panel]:
             "stat",
             {"{{outcome}}": "count by (outcome) (max by (pool, outcome) (arc_monitor_takeover))"},
             unit="none",
-            width=24,
             height=4,
-            options={"colorMode": "none"},
             decimals=0,
             leads_to="arc-monitor-pool",
+            needs=FORECAST,
         ),
         Panel(
-            "Findings",
-            "The primary finding for each affected subject. Click a code to open its runbook.",
-            "table",
-            {
-                "finding": findings(
-                    "code, subject, severity, reaction", 'rank="chosen", pool=~"$pool|", cluster=~"$cluster|"'
-                )
-            },
+            "Ready to take over",
+            "Whether each standby could run jobs right now. Unknown is shown as no.",
+            "state-timeline",
+            {WHERE: readable(of_standbys(member("arc_monitor_member_ready")))},
             width=24,
             height=6,
-            instant=True,
+            mapping=YES_NO,
+            leads_to="arc-monitor-pool",
+            needs=STANDBY,
         ),
     ]
 
@@ -184,77 +201,42 @@ def _members() -> list[Panel]:
             "Health",
             "Confirmed health of each scale set.",
             "state-timeline",
-            {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
-            width=12,
-            height=10,
+            {WHERE: readable(member_health())},
+            width=24,
             mapping=HEALTH,
             leads_to="arc-monitor-pool",
         ),
-        Panel(
-            "Ready to take over",
-            "Whether each standby could run jobs right now. Unknown is shown as no.",
-            "state-timeline",
-            {WHERE: readable(member("arc_monitor_member_ready"))},
-            width=12,
-            height=10,
-            mapping=YES_NO,
-            leads_to="arc-monitor-pool",
-        ),
     ]
 
 
-def _impact() -> list[Panel]:
-    return [
-        Panel(
-            "Longest current wait",
-            "Age of the oldest queued job, or 0 if none is queued.",
-            "stat",
-            {"oldest": "max(arc_monitor_oldest_queued_job_age_seconds)"},
-            unit="s",
-            width=4,
-            steps=[(None, "green"), (60.0, "yellow"), (Thresholds().queue_age, "red")],
-            leads_to="arc-monitor-github",
-            needs=QUEUE,
-        ),
-        Panel(
-            "Oldest queued job",
-            "Age of the oldest queued job in the sentinel repositories, by label. This is the delay that users see.",
-            "timeseries",
-            {"{{label}}": "max by (label) (arc_monitor_oldest_queued_job_age_seconds)"},
-            unit="s",
-            width=10,
-            needs=QUEUE,
-        ),
-        Panel(
-            "Job startup time",
-            "Time from job assignment to job start, as reported by ARC. Long times suggest a full cluster or slow "
-            "node startup.",
-            "heatmap",
-            {
-                "{{le}}": "sum by (le) (increase(gha_job_startup_duration_seconds_bucket"
-                '{actions_github_com_scale_set_name=~"$pool|"}[$__rate_interval]))'
-            },
-            unit="s",
-            width=10,
-            needs="a Prometheus that scrapes ARC's listeners",
-        ),
-    ]
+def _startup_time() -> Panel:
+    return Panel(
+        "Job startup time",
+        "Job starts per minute by the time since their assignment, as reported by ARC. Long times suggest a full "
+        "cluster or slow node startup.",
+        "heatmap",
+        {
+            "{{le}}": "60 * sum by (le) (rate(gha_job_startup_duration_seconds_bucket"
+            '{actions_github_com_scale_set_name=~"$pool|"}[$__rate_interval]))'
+        },
+        unit="s",
+        width=24,
+        needs=_LISTENERS,
+    )
 
 
 def _jobs() -> list[Panel]:
     return [
         Panel(
             "Jobs started per minute",
-            "Job starts by region. After a failover, the load moves to another region. Needs webhooks or "
-            "listener_metrics.",
+            "Job starts by region. After a failover, the load moves to another region.",
             "timeseries",
             {"{{region}}": by_region("arc_monitor_jobs_started_total")},
             needs=ENDS,
         ),
         Panel(
             "Jobs failed per minute",
-            "Job failures by region. A spike in one region suggests broken runners there. Needs webhooks or "
-            "listener_metrics.",
+            "Job failures by region. A spike in one region suggests broken runners there.",
             "timeseries",
             {"{{region}}": by_region("arc_monitor_jobs_total", 'result="failed", ')},
             needs=ENDS,

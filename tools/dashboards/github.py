@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.words import HEALTH, QUEUE, STATUS, health
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
+from tools.dashboards.words import HEALTH, QUEUE, STATUS, TOKEN, health
 
 
 def github() -> dict[str, Any]:
@@ -13,7 +14,8 @@ def github() -> dict[str, Any]:
         "arc-monitor-github",
         "GitHub health, job queues, runners, webhooks, latency and rate limits.",
         {
-            "GitHub health": _health(),
+            "GitHub's status page": _status_page(),
+            f"GitHub health (needs {TOKEN})": _health(),
             "Queues and runners": _queues(),
             "Webhooks and the Actions service": _services(),
             "Limits and latency": _limits(),
@@ -28,13 +30,22 @@ def _health() -> list[Panel]:
             "Health of each GitHub connection. Automatic failover is on hold while GitHub is unhealthy.",
             "state-timeline",
             {"{{connection}}": health("arc_monitor_github_health", "connection")},
+            width=24,
+            height=5,
             mapping=HEALTH,
+            needs=TOKEN,
         ),
+    ]
+
+
+def _status_page() -> list[Panel]:
+    return [
         Panel(
             "Status page",
             "Status of the relevant components on GitHub's status page. It often lags an outage by about 15 minutes.",
             "state-timeline",
             {"{{component}}": "max by (component) (arc_monitor_github_status)"},
+            width=16,
             mapping=STATUS,
         ),
         Panel(
@@ -75,6 +86,8 @@ def _queues() -> list[Panel]:
             {"{{group}} {{status}}": "max by (group, status) (arc_monitor_runners)"},
             unit="none",
             width=12,
+            needs=TOKEN,
+            colours={"offline": "red"},
         ),
         Panel(
             "Repositories per runner group",
@@ -83,6 +96,7 @@ def _queues() -> list[Panel]:
             {"{{group}}": "max by (group) (arc_monitor_runner_group_repositories)"},
             unit="none",
             width=12,
+            needs=TOKEN,
         ),
     ]
 
@@ -100,6 +114,7 @@ def _services() -> list[Panel]:
             },
             unit="cps",
             needs="webhooks",
+            colours={"refused": "red"},
         ),
         Panel(
             "Time since last delivery",
@@ -152,6 +167,7 @@ def _services() -> list[Panel]:
                 '(arc_monitor_runner_troubles{pool=~"$pool", cluster=~"$cluster"})'
             },
             unit="none",
+            empty="No runner problems reported",
         ),
     ]
 
@@ -169,6 +185,7 @@ def _limits() -> list[Panel]:
             unit="percentunit",
             width=12,
             alarm=0.2,
+            needs=TOKEN,
         ),
         Panel(
             "Requests remaining",
@@ -177,6 +194,7 @@ def _limits() -> list[Panel]:
             {"{{connection}}": "min by (connection) (arc_monitor_github_rate_limit_remaining)"},
             unit="none",
             width=12,
+            needs=TOKEN,
         ),
         Panel(
             "Poll duration",
@@ -194,5 +212,6 @@ def _limits() -> list[Panel]:
             unit="s",
             width=12,
             alarm=30,
+            needs=TOKEN,
         ),
     ]

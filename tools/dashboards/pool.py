@@ -2,23 +2,26 @@
 
 from typing import Any
 
-from monitor.model.fleet import Thresholds
-from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import lost_jobs, pool_states, queue_time, runner_hours
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
+from tools.dashboards.records import WAIT_STEPS, lost_jobs, pool_states, queue_time, runner_hours, while_running
 from tools.dashboards.words import (
     DECISION,
     ENDS,
+    FORECAST,
     GATE,
     HEALTH,
-    QUEUE,
+    RUNNER_STATES,
+    STANDBY,
     WANTED,
     WHERE,
     YES_NO,
     findings,
     health,
-    leaders_of_member,
     leaders_of_pool,
     member,
+    member_health,
+    of_standbys,
     pool,
     readable,
 )
@@ -36,6 +39,7 @@ def pool_detail() -> dict[str, Any]:
             "Failover": _failover(),
             "Gates": _gates(),
             "Scale sets": _members(),
+            f"Standbys (needs {STANDBY})": _standbys(),
             "Jobs and runners": [*_jobs(), lost_jobs()],
             "Runner hours": runner_hours(),
         },
@@ -56,26 +60,23 @@ def _flow() -> list[Panel]:
             {"{{pool}}, {{period}}": 'max by (pool, period) (arc_monitor_job_start_seconds{pool=~"$pool"})'},
             unit="s",
             height=5,
-            options={"colorMode": "none"},
         ),
         Panel(
             "Longest current wait",
-            "Age of the oldest queued job. Empty if none is queued.",
+            "Age of the oldest queued job, or 0 if none is queued.",
             "stat",
-            {"{{pool}}": pool("arc_monitor_member_oldest_job_seconds")},
+            {"{{pool}}": leaders_of_pool("arc_monitor_pool_oldest_job_seconds")},
             unit="s",
             height=5,
-            steps=[(None, "green"), (60.0, "yellow"), (Thresholds().queue_age, "red")],
-            needs=QUEUE,
+            steps=WAIT_STEPS,
         ),
         Panel(
             "Job failure rate (15 minutes)",
             "Failed jobs as a percentage of all jobs that completed in the last 15 minutes.",
             "stat",
-            {"{{pool}}": f"{failed} / ({ended} > 0)"},
+            {"{{pool}}": while_running(f"{failed} / ({ended} > 0)")},
             unit="percentunit",
             height=5,
-            options={"colorMode": "none"},
             needs=ENDS,
         ),
     ]
@@ -95,9 +96,9 @@ def _failover() -> list[Panel]:
             "Blocks",
             "Conditions that are blocking a needed switch.",
             "table",
-            {"block": 'pool_code:arc_monitor_block:max{pool=~"$pool"}'},
+            {"block": leaders_of_pool("arc_monitor_block", "pool, code")},
             width=12,
-            instant=True,
+            empty="No blocks reported",
         ),
         Panel(
             "If the active region fails now",
@@ -107,7 +108,7 @@ def _failover() -> list[Panel]:
             {"takeover": 'max by (pool, fails, outcome) (arc_monitor_takeover{pool=~"$pool"})'},
             width=24,
             height=5,
-            instant=True,
+            needs=FORECAST,
         ),
         Panel(
             "Findings",
@@ -116,7 +117,7 @@ def _failover() -> list[Panel]:
             {"finding": findings("code, subject, severity, reaction, rank", 'pool=~"$pool", cluster=~"$cluster|"')},
             width=24,
             height=6,
-            instant=True,
+            empty="No findings reported",
         ),
         Panel(
             "Phase",
@@ -124,7 +125,6 @@ def _failover() -> list[Panel]:
             "table",
             {"phase": 'max by (pool, phase) (arc_monitor_pool_phase{pool=~"$pool"}) == 1'},
             height=5,
-            instant=True,
         ),
         Panel(
             "Policy",
@@ -132,7 +132,6 @@ def _failover() -> list[Panel]:
             "table",
             {"policy": 'max by (pool, mode, serve, order) (arc_monitor_pool_info{pool=~"$pool"})'},
             height=5,
-            instant=True,
         ),
         Panel(
             "Epoch",
@@ -141,7 +140,6 @@ def _failover() -> list[Panel]:
             {"{{pool}}": pool("arc_monitor_epoch")},
             unit="none",
             height=5,
-            options={"colorMode": "none"},
             decimals=0,
         ),
     ]
@@ -171,15 +169,16 @@ def _gates() -> list[Panel]:
             {WHERE: f"{member('arc_monitor_gate_differs')} == 1"},
             unit="none",
             decimals=0,
+            empty="No drift reported",
         ),
         Panel(
             "Fenced",
             "Scale sets that a failover or drain has closed.",
             "table",
-            {"member": 'max by (pool, cluster) (arc_monitor_fenced{pool=~"$pool"})'},
+            {"member": member("arc_monitor_fenced")},
             width=12,
             height=5,
-            instant=True,
+            empty="No fences reported",
         ),
         Panel(
             "Reverts",
@@ -201,7 +200,8 @@ def _members() -> list[Panel]:
             "Health",
             "Confirmed health of each scale set.",
             "state-timeline",
-            {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
+            {WHERE: readable(member_health())},
+            width=12,
             mapping=HEALTH,
         ),
         Panel(
@@ -213,32 +213,46 @@ def _members() -> list[Panel]:
                     health("arc_monitor_member_health_seen", "pool, cluster", 'pool=~"$pool", cluster=~"$cluster"')
                 )
             },
+            width=12,
             mapping=HEALTH,
         ),
+    ]
+
+
+def _standbys() -> list[Panel]:
+    return [
         Panel(
             "Ready to take over",
             "Whether each standby could run jobs right now. Unknown is shown as no.",
             "state-timeline",
-            {WHERE: readable(member("arc_monitor_member_ready"))},
+            {WHERE: readable(of_standbys(member("arc_monitor_member_ready")))},
+            width=24,
+            height=5,
             mapping=YES_NO,
+            needs=STANDBY,
         ),
         Panel(
             "Failed readiness checks",
             "Readiness checks that a standby is currently failing.",
             "table",
-            {"check": 'max by (pool, cluster, check) (arc_monitor_member_ready_check{pool=~"$pool"}) == 0'},
+            {
+                "check": of_standbys(
+                    'max by (pool, cluster, check) (arc_monitor_member_ready_check{pool=~"$pool"}) == 0'
+                )
+            },
             width=12,
             height=6,
-            instant=True,
+            empty="No failed checks of a standby reported",
         ),
         Panel(
             "Age of readiness data",
             "Age of the oldest evidence used by the readiness checks. Older results are less reliable.",
             "timeseries",
-            {WHERE: f"time() - {member('arc_monitor_member_ready_timestamp_seconds')}"},
+            {WHERE: f"time() - {of_standbys(member('arc_monitor_member_ready_timestamp_seconds'))}"},
             unit="s",
             width=12,
             height=6,
+            needs=STANDBY,
         ),
     ]
 
@@ -261,6 +275,7 @@ def _jobs() -> list[Panel]:
                 '(arc_monitor_ephemeral_runners{pool=~"$pool", cluster=~"$cluster"})'
             },
             unit="none",
+            colours=RUNNER_STATES,
         ),
         Panel(
             "Missing runners",

@@ -1,9 +1,17 @@
-"""Rows for the fleet and pool dashboards: incidents, queue time with its objective, and runner hours."""
+"""Rows for the fleet and pool dashboards: the present, incidents, queue time with its objective, and runner hours."""
 
-from tools.dashboards.builder import Panel
-from tools.dashboards.words import SERVICE, SERVICES, readable
+from dataclasses import replace
 
+from monitor.model.fleet import Thresholds
+from tools.dashboards.panel import Panel
+from tools.dashboards.words import GREY, SERVICE, SERVICES, SEVERITY, leaders, leaders_of_pool, readable
+
+WAIT_STEPS = [(None, "green"), (60.0, "yellow"), (Thresholds().queue_age, "red")]
+_JOB_STATES = {"queued": "orange", "running": "green"}
 _POOLS = '{pool=~"$pool"}'
+_OLDEST = leaders_of_pool("arc_monitor_pool_oldest_job_seconds")
+_LOST = f"max by (installation, pool, cause) (increase(arc_monitor_lost_jobs_total{_POOLS}[1h]))"
+_CUT_OFF = f"max by (installation, pool) (max_over_time(arc_monitor_pool_cut_off_jobs{_POOLS}[1h]))"
 
 
 def _of_pool(name: str, by: str = "pool") -> str:
@@ -15,17 +23,114 @@ def _in_range(name: str, by: str) -> str:
     return f"sum by ({by}) (max by (pool, region) (increase(arc_monitor_{name}{_POOLS}[$__range])))"
 
 
-def pool_states() -> Panel:
-    """Return the state of each pool, as the status page and ``arc-monitor status`` name it."""
+def _total(name: str, selector: str = "", by: str = "pool") -> str:
+    """Return the query for the sum of a gauge over the selected pools, as their leaders have it."""
+    series = f'arc_monitor_{name}{{{selector}pool=~"$pool"}}'
+    return f"sum({leaders(series, f'installation, {by}')})"
+
+
+def _state_numbers() -> str:
+    """Return the query for each pool's state as a key of ``SERVICE``; a lower number is worse."""
     numbered = (
-        f'{number} * max by (pool) (arc_monitor_pool_state{{state="{state}", pool=~"$pool"}})'
+        f"{number} * " + leaders(f'arc_monitor_pool_state{{state="{state}", pool=~"$pool"}}', "pool")
         for number, state in enumerate(SERVICES)
     )
+    return f"({' or '.join(numbered)})"
+
+
+def while_running(expr: str) -> str:
+    """Limit a query over recent minutes to times at which a daemon is running. Without one, they are incomplete."""
+    return f"({expr}) and on () arc_monitor_build_info"
+
+
+def present() -> list[Panel]:
+    """Return the tiles that show what jobs experience now. They need neither a token nor recording rules."""
+    lost = f"round(sum({_LOST})) + sum({_CUT_OFF})"
+    incidents = f"sum({leaders('arc_monitor_incidents_open', 'installation, severity')})"
+    tiles = [
+        Panel(
+            "Current state",
+            "The worst state among the selected pools, in the words of the status page.",
+            "stat",
+            {"state": f"min({_state_numbers()})"},
+            mapping=SERVICE,
+        ),
+        Panel(
+            "Queued jobs",
+            "Jobs that are waiting for a runner. The real number may be higher.",
+            "stat",
+            {"queued": _total("pool_queued_jobs")},
+            unit="none",
+        ),
+        Panel(
+            "Longest current wait",
+            "Age of the oldest queued job, or 0 if none is queued.",
+            "stat",
+            {"oldest": f"max({_OLDEST})"},
+            unit="s",
+            steps=WAIT_STEPS,
+        ),
+        Panel(
+            "Runners",
+            "Runners that have a job (busy), all that are up (running), and those that aren't up yet (pending).",
+            "stat",
+            {"busy": _total("pool_running_jobs")}
+            | {
+                state: _total("ephemeral_runners", f'state="{state}", ', "pool, cluster")
+                for state in ("running", "pending")
+            },
+            unit="none",
+        ),
+        Panel(
+            "Lost jobs (last hour)",
+            "Jobs whose runner pod ended early or whose cluster went down. The real number may be higher.",
+            "stat",
+            {"lost": while_running(lost)},
+            unit="none",
+            steps=[(None, "green"), (1.0, "orange")],
+        ),
+        Panel(
+            "Open incidents",
+            "Periods in which jobs are delayed or failing, in all pools.",
+            "stat",
+            {"incidents": incidents},
+            unit="none",
+            steps=[(None, "green"), (1.0, "red")],
+        ),
+    ]
+    return [replace(tile, width=4, height=5, leads_to="arc-monitor-pool") for tile in tiles]
+
+
+def queue() -> list[Panel]:
+    """Return the queue of the selected pools over time."""
+    return [
+        Panel(
+            "Queued and running jobs",
+            "Jobs of the selected pools. The number of queued jobs is a lower bound.",
+            "timeseries",
+            {"queued": _total("pool_queued_jobs"), "running": _total("pool_running_jobs")},
+            unit="none",
+            width=12,
+            colours=_JOB_STATES,
+        ),
+        Panel(
+            "Oldest queued job",
+            "Age of each pool's oldest queued job. This is the delay that users see.",
+            "timeseries",
+            {"{{pool}}": _OLDEST},
+            unit="s",
+            width=12,
+        ),
+    ]
+
+
+def pool_states() -> Panel:
+    """Return the state of each pool, as the status page and ``arc-monitor status`` name it."""
     return Panel(
         "State",
         "What each pool's jobs experience, in the words of the status page.",
         "state-timeline",
-        {"{{pool}}": readable(f"({' or '.join(numbered)})")},
+        {"{{pool}}": readable(_state_numbers())},
         width=24,
         height=6,
         mapping=SERVICE,
@@ -36,13 +141,14 @@ def problems() -> list[Panel]:
     """Return the open incidents and the checklist."""
     return [
         Panel(
-            "Open incidents",
+            "Open incidents by severity",
             "An incident is a period in which jobs are delayed or failing.",
             "timeseries",
             {"{{severity}}": "max by (severity) (arc_monitor_incidents_open)"},
             unit="none",
             height=6,
             decimals=0,
+            colours=SEVERITY,
         ),
         Panel(
             "Jobs delayed by open incidents",
@@ -50,7 +156,8 @@ def problems() -> list[Panel]:
             "table",
             {"jobs": "max by (incident, code) (arc_monitor_incident_jobs_delayed)"},
             height=6,
-            instant=True,
+            empty="No open incidents reported",
+            number="jobs",
         ),
         Panel(
             "Checklist",
@@ -58,7 +165,8 @@ def problems() -> list[Panel]:
             "table",
             {"subjects": "max by (code, severity) (arc_monitor_checklist_subjects)"},
             height=6,
-            instant=True,
+            empty="No checklist items reported",
+            number="affected",
         ),
     ]
 
@@ -72,7 +180,6 @@ def queue_time() -> list[Panel]:
             "stat",
             {"{{pool}}": _of_pool("objective_achieved_ratio"), "{{pool}}, target": _of_pool("objective_target_ratio")},
             unit="percentunit",
-            options={"colorMode": "none"},
         ),
         Panel(
             "Queue time",
@@ -90,6 +197,7 @@ def queue_time() -> list[Panel]:
                 "{{pool}} running": _of_pool("pool_running_jobs"),
                 "{{pool}} limit": _of_pool("pool_runner_limit"),
             },
+            colours=_JOB_STATES | {"limit": GREY},
             unit="none",
         ),
     ]
@@ -97,14 +205,12 @@ def queue_time() -> list[Panel]:
 
 def lost_jobs() -> Panel:
     """Return the jobs that lost their runner."""
-    query = f"max by (pool, cause) (increase(arc_monitor_lost_jobs_total{_POOLS}[1h]))"
-    cut_off = f"max by (pool) (max_over_time(arc_monitor_pool_cut_off_jobs{_POOLS}[1h]))"
     return Panel(
         "Jobs that lost their runner",
         "Jobs in the last hour whose runner pod ended early or whose cluster went down, by cause. "
         "The real number may be higher.",
         "timeseries",
-        {"{{cause}}": f"sum by (cause) ({query})", "cluster-down": f"sum({cut_off})"},
+        {"{{cause}}": f"sum by (cause) ({_LOST})", "cluster-down": f"sum({_CUT_OFF})"},
         unit="none",
         decimals=0,
         width=24,
@@ -139,5 +245,4 @@ def runner_hours() -> list[Panel]:
 
 def _figure(title: str, text: str, queries: dict[str, str], *, needs: str) -> Panel:
     text = f"{text} in the selected time range."
-    options = {"colorMode": "none"}
-    return Panel(title, text, "stat", queries, unit="none", width=6, height=5, options=options, decimals=1, needs=needs)
+    return Panel(title, text, "stat", queries, unit="none", width=6, height=5, decimals=1, needs=needs)

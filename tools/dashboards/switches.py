@@ -2,7 +2,8 @@
 
 from typing import Any
 
-from tools.dashboards.builder import Panel, dashboard
+from tools.dashboards.builder import dashboard
+from tools.dashboards.panel import Panel
 from tools.dashboards.words import DECISION, ON_OFF, RUNNING, leaders_of_pool, pool
 
 
@@ -25,6 +26,7 @@ def _current() -> list[Panel]:
             "state-timeline",
             {"{{kind}} of {{pool}}": 'max by (pool, kind) (arc_monitor_switch_running{pool=~"$pool"})'},
             mapping=RUNNING,
+            empty="No switches reported",
         ),
         Panel(
             "Elapsed time",
@@ -36,6 +38,7 @@ def _current() -> list[Panel]:
             },
             unit="s",
             alarm=1800,
+            empty="No switches reported",
         ),
         Panel(
             "Decision",
@@ -51,6 +54,7 @@ def _current() -> list[Panel]:
             {"{{pool}}@{{cluster}}: {{role}}": f"{_in_role('overflow')} or {_in_role('shed')}"},
             mapping=RUNNING,
             width=24,
+            empty="No overflow or load shedding reported",
         ),
     ]
 
@@ -68,9 +72,8 @@ def _history() -> list[Panel]:
             "stat",
             {"{{kind}} {{outcome}}": "max by (kind, outcome) (increase(arc_monitor_switches_total[$__range])) > 0"},
             unit="none",
-            options={"colorMode": "none"},
-            instant=True,
             decimals=0,
+            empty="No switches reported",
         ),
         Panel(
             "Switch duration",
@@ -81,6 +84,7 @@ def _history() -> list[Panel]:
                 "p90": "histogram_quantile(0.9, max by (le) (arc_monitor_switch_duration_seconds_bucket))",
             },
             unit="s",
+            empty="No switches reported",
         ),
         Panel(
             "Time since last switch",
@@ -91,6 +95,7 @@ def _history() -> list[Panel]:
                 '(arc_monitor_last_switch_end_timestamp_seconds{pool=~"$pool"})'
             },
             unit="s",
+            empty="No switches reported",
         ),
     ]
 
@@ -101,8 +106,8 @@ def _blocks() -> list[Panel]:
             "Blocks",
             "Conditions that are blocking a needed switch.",
             "table",
-            {"block": 'pool_code:arc_monitor_block:max{pool=~"$pool"}'},
-            instant=True,
+            {"block": leaders_of_pool("arc_monitor_block", "pool, code")},
+            empty="No blocks reported",
         ),
         Panel(
             "Pauses",
@@ -110,6 +115,7 @@ def _blocks() -> list[Panel]:
             "timeseries",
             {"{{pool}}": 'max by (pool) (arc_monitor_pause_end_timestamp_seconds{pool=~"$pool|[*]"}) - time()'},
             unit="s",
+            empty="No pauses reported",
         ),
         Panel(
             "Cool-down remaining",
@@ -117,6 +123,7 @@ def _blocks() -> list[Panel]:
             "timeseries",
             {"{{pool}}": f"{pool('arc_monitor_cooldown_end_timestamp_seconds')} - time()"},
             unit="s",
+            empty="No cool-downs reported",
         ),
         Panel(
             "Kill switch",
@@ -134,6 +141,7 @@ def _blocks() -> list[Panel]:
                 '(arc_monitor_fence_end_timestamp_seconds{pool=~"$pool"}) - time()'
             },
             unit="s",
+            empty="No drains or fences reported",
         ),
         Panel(
             "Scheduled requests",
@@ -141,6 +149,7 @@ def _blocks() -> list[Panel]:
             "timeseries",
             {"{{verb}}": "max by (verb) (arc_monitor_scheduled_request_timestamp_seconds) - time()"},
             unit="s",
+            empty="No scheduled requests reported",
         ),
     ]
 

@@ -53,9 +53,14 @@ SEVERITY = {"page": "red", "ticket": "orange", "info": "blue"}
 
 WHERE = "{{pool}} in {{cluster}}"
 
-QUEUE = "sentinel_repositories or webhooks"
+RUNNER_STATES = {"desired": "blue", "pending": "yellow", "running": "green", "failed": "red"}
+
+# What a panel needs in order to have data.
+TOKEN = "a GitHub token"  # noqa: S105 - not a secret
+STANDBY = "a GitHub token and a second cluster as standby"
+FORECAST = "a GitHub token, a second cluster and a configured pool that has no outage"
+QUEUE = "a GitHub token with sentinel_repositories or webhooks"
 ENDS = "webhooks or listener_metrics"
-"""Settings required by the panels for queued jobs, and for started and completed jobs."""
 
 READABLE = 30
 """Maximum number of members in a timeline; with more, it shows only pools that were not healthy."""
@@ -66,21 +71,33 @@ def member(metric: str) -> str:
     return f'max by (pool, cluster) ({metric}{{pool=~"$pool", cluster=~"$cluster"}})'
 
 
+def of_standbys(expr: str) -> str:
+    """Limit a query to the members whose gate should be closed."""
+    return f"({expr} and on (pool, cluster) {member('arc_monitor_gate_wanted')} == 0)"
+
+
 def health(metric: str, labels: str, selector: str = "") -> str:
     """Return the query for the worst health by labels, as the leader has it: failed (2) comes before blind (3)."""
     series = f"{metric}{{{selector}}}" if selector else metric
-    leader = "unless on (job, instance) instance:arc_monitor_leader:outranked"
-    return f"(max by ({labels}) ({series} == {Health.FAILED.value} {leader}) or max by ({labels}) ({series} {leader}))"
+    return f"({leaders(f'{series} == {Health.FAILED.value}', labels)} or {leaders(series, labels)})"
 
 
-def leaders_of_member(metric: str) -> str:
-    """Return the query for the leader's value for the selected members, from the recording rules."""
-    return f'pool_cluster:{metric}:max{{pool=~"$pool", cluster=~"$cluster"}}'
+def leaders(series: str, labels: str) -> str:
+    """Return the query for the leader's values by labels.
+
+    Only a recording rule knows which replicas to leave out. Without the rules, and so for one replica, all count.
+    """
+    return f"max by ({labels}) ({series} unless on (job, instance) instance:arc_monitor_leader:outranked)"
 
 
-def leaders_of_pool(metric: str) -> str:
-    """Return the query for the leader's value for the selected pools, from the recording rules."""
-    return f'pool:{metric}:max{{pool=~"$pool"}}'
+def member_health() -> str:
+    """Return the query for the confirmed health of the selected members."""
+    return health("arc_monitor_member_health", "pool, cluster", 'pool=~"$pool", cluster=~"$cluster"')
+
+
+def leaders_of_pool(metric: str, labels: str = "pool") -> str:
+    """Return the query for the leader's values for the selected pools."""
+    return leaders(f'{metric}{{pool=~"$pool"}}', labels)
 
 
 def pool(metric: str) -> str:
@@ -90,9 +107,10 @@ def pool(metric: str) -> str:
 
 def readable(expr: str) -> str:
     """Limit a query to pools that were not healthy if more than ``READABLE`` members are selected."""
-    health = 'pool_cluster:arc_monitor_member_health:max{pool=~"$pool", cluster=~"$cluster"}'
-    unhealthy = f"max by (pool) (max_over_time({health}[$__range])) > 0"
-    return f"{expr} and on (pool) ({unhealthy} or max by (pool) ({health}) and on () count({health}) <= {READABLE})"
+    series = 'arc_monitor_member_health{pool=~"$pool", cluster=~"$cluster"}'
+    unhealthy = f"max by (pool) (max_over_time({series}[$__range])) > 0"
+    few = f"count(max by (pool, cluster) ({series})) <= {READABLE}"
+    return f"{expr} and on (pool) ({unhealthy} or max by (pool) ({series}) and on () {few})"
 
 
 def findings(labels: str, selector: str) -> str:

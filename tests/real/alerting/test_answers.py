@@ -55,10 +55,7 @@ def test_unready_standbys_panel_has_no_value_without_a_daemon(tmp_path: Path) ->
 )
 def test_longest_wait_is_0_only_if_no_job_is_queued(tmp_path: Path, waited: dict[str, int], shown: list[int]) -> None:
     (target,) = PANELS["fleet-overview: Longest current wait"]["targets"]
-    series = {
-        f'arc_monitor_oldest_queued_job_age_seconds{{connection="acme",label="{name}"}}': f"{value}x10"
-        for name, value in waited.items()
-    }
+    series = {f'arc_monitor_pool_oldest_job_seconds{{pool="{name}"}}': f"{value}x10" for name, value in waited.items()}
     answer(substituted(target["expr"]), series, tmp_path, *shown)
 
 

@@ -156,8 +156,8 @@ class Alertmanager(Server):
 
 
 @contextmanager
-def prometheus(folder: Path, config: Mapping[str, Any]) -> Iterator[Prometheus]:
-    """A Prometheus with that configuration for as long as the block lasts."""
+def prometheus(folder: Path, config: Mapping[str, Any], *flags: str) -> Iterator[Prometheus]:
+    """A Prometheus with that configuration and these further flags for as long as the block lasts."""
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "prometheus.yaml").write_text(json.dumps(config))
     address = held_address()
@@ -169,6 +169,7 @@ def prometheus(folder: Path, config: Mapping[str, Any]) -> Iterator[Prometheus]:
                 f"--config.file={folder / 'prometheus.yaml'}",
                 f"--storage.tsdb.path={folder / 'data'}",
                 f"--web.listen-address={address}",
+                *flags,
             ],
         )
     )

@@ -100,7 +100,11 @@ def test_recording_rules_follow_the_naming_convention_and_are_reused(name: str) 
     asking = [rule["expr"] for rule in RULES_OF_FILE]
     asking += [rule.get("labels", {}).get("severity", "") for rule in RULES_OF_FILE]
     asking += [target["expr"] for _, panel in panels() for target in panel["targets"]]
-    released = {"pool:arc_monitor_switch_can_wait:max"}  # users' own rules may read it
+    released = {  # users' own rules may read them
+        "pool:arc_monitor_switch_can_wait:max",
+        "pool:arc_monitor_decision:max",
+        "pool_cluster:arc_monitor_member_health:max",
+    }
     assert sum(expr.count(name) for expr in asking) > 1 or name in released
 
 

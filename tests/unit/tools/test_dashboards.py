@@ -49,14 +49,17 @@ def test_dashboards_declare_their_inputs_and_requirements(path: Path) -> None:
     needed = {(one["type"], one["id"]) for one in made["__requires"]}
     used = {("panel", panel["type"]) for panel in made["panels"] if panel["type"] != "row"}
     assert needed == {("grafana", "grafana"), ("datasource", "prometheus"), *used}
-    queries = " ".join(target["expr"] for panel in made["panels"] for target in panel.get("targets", ()))
-    rules = re.search(r"\b[a-z_]+:arc_monitor_(?!leader:outranked)", queries)
-    assert (rules is not None) == ("recording rules" in made["description"])
+
+
+def test_no_panel_is_empty_without_the_recording_rules() -> None:
+    """The chart's defaults install none. The one that leaves out followers only ever removes series."""
+    needed = re.compile(r"(?<!unless on \(job, instance\) )\b[a-z_]+:arc_monitor_")
+    assert [name for name, panel in PANELS.items() if needed.search(str(panel["targets"]))] == []
 
 
 def test_overview_begins_with_user_impact() -> None:
     row, first, *_ = json.loads((ROOT / "dashboards" / "fleet-overview.json").read_text())["panels"]
-    assert (row["title"], first["title"]) == ("User impact", "Longest current wait")
+    assert (row["title"], first["title"]) == ("User impact", "Current state")
 
 
 def test_no_query_makes_up_a_value_for_a_daemon_that_is_gone() -> None:
