@@ -174,9 +174,11 @@ defaults:
   #objective_within: 0s
   # Percentage of jobs that should start within objective_within, such as 99.5 or 99.5%.
   #objective_percent: 95
-  # Cost of one runner hour in your currency, used by 'arc-monitor report --since'. If 0, costs are
-  # not reported.
+  # Cost of one runner hour, such as 0.12, $0.12 or 0.12 EUR. If 0, costs are not reported.
   #runner_hour_price: 0
+  # Symbol or code that is shown with costs, such as $ or EUR. Defaults to the one in
+  # runner_hour_price. Nothing is converted.
+  #currency: ''
 
 # Polling intervals, timeouts and data freshness.
 timing:

@@ -93,8 +93,8 @@ Every replica exports every metric, so aggregate with `max by (...)`. A follower
 from the leader's. The [recording rules](alerts.md#arc-monitor-recorded) select the leader's values.
 
 A *member* is a pool's scale set in one cluster. Each replica exports at most
-`30 * members + 15 * pools + 12 * clusters + 500` series, and usually far fewer. For 100 clusters and 2,500 pools with
-two members each, that is at most 189,200. The number of jobs, runners and repositories has no effect.
+`30 * members + 16 * pools + 12 * clusters + 500` series, and usually far fewer. For 100 clusters and 2,500 pools with
+two members each, that is at most 191,700. The number of jobs, runners and repositories has no effect.
 """
 ALERTS_HEAD = f"""\
 # Alerts

@@ -85,6 +85,7 @@ def _of_pool(doc: ReviewDoc, name: str) -> ReviewDoc:
         switches=next((pool.switches for pool in pools), {}),
         unpriced=[pool for pool in doc.unpriced if pool == name],
         job_usage=next((pool.job_usage for pool in pools), None),
+        currency=next((pool.currency for pool in pools), ""),
     )
 
 

@@ -34,6 +34,7 @@ from monitor.config.settings import (
 from monitor.config.units import format_duration
 from monitor.config.yaml_positions import Document, Flaw, Loc
 from monitor.model.fleet import GateStrategy, Mode, Pool, Serve
+from monitor.model.money import currencies
 from monitor.model.settings import Settings, StatusPageAccess, WebSettings
 from monitor.model.urls import GitHubUrl, Scope
 
@@ -505,6 +506,8 @@ def _web(web: WebSettings) -> Iterator[str]:
 
 def _pools(settings: Settings) -> Iterator[str]:
     pools = settings.fleet.pools.values()
+    if len(named := sorted(currencies(pools))) > 1:
+        yield f"runner_hour_price: totals add up {' and '.join(named)} without converting them; use one currency"
     if settings.rescue.lost_jobs and all(pool.policy.mode is Mode.OBSERVE for pool in pools):
         key = "repeatable_workflows" if settings.rescue.repeatable else "rescue_lost_jobs"
         fix = "set mode to propose" if settings.fleet.configured.pools else "list a pool, and set its mode to propose"

@@ -13,7 +13,17 @@ from typing import Annotated, Any, Literal, TypeVar
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
 from monitor.config.time_of_day import parse_time_of_day
-from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_percent, parse_price, parse_size, shortened
+from monitor.config.units import (
+    CURRENCY_PATTERN,
+    PATTERN,
+    TOKEN,
+    currency_of,
+    parse_duration,
+    parse_percent,
+    parse_price,
+    parse_size,
+    shortened,
+)
 from monitor.config.units import SIZE_PATTERN as SIZE
 from monitor.config.yaml_positions import found
 from monitor.model.coverage import MOST_DISCOVERED
@@ -80,6 +90,12 @@ def _percent(value: Any) -> Any:
 
 def _price(value: Any) -> Any:
     return parse_price(value) if isinstance(value, str) else value
+
+
+def _currency(text: str) -> str:
+    if not re.fullmatch(CURRENCY_PATTERN, text):
+        raise ValueError(f"expected a symbol such as $ or a code such as EUR, found {shortened(text)}")
+    return text
 
 
 def _positive(seconds: float) -> float:
@@ -489,10 +505,24 @@ class PolicySection(Section):
         default=_POLICY.runner_hour_price,
         ge=0,
         le=1_000_000,
-        description="Cost of one runner hour in your currency, used by 'arc-monitor report --since'. If 0, costs are"
-        " not reported.",
+        description="Cost of one runner hour, such as 0.12, $0.12 or 0.12 EUR. If 0, costs are not reported.",
         examples=[Decimal("0.12")],
     )
+    currency: Annotated[str, AfterValidator(_currency)] = Field(
+        default=_POLICY.currency,
+        description="Symbol or code that is shown with costs, such as $ or EUR. Defaults to the one in"
+        " runner_hour_price. Nothing is converted.",
+        examples=["EUR"],
+    )
+
+    @model_validator(mode="before")
+    @classmethod
+    def _take_currency_from_price(cls, value: Any) -> Any:
+        """Keep the currency that a price was written with."""
+        price = value.get("runner_hour_price") if isinstance(value, dict) else None
+        if not isinstance(price, str) or not (currency := currency_of(price)):
+            return value
+        return {**value, "currency": value.get("currency") or currency}
 
 
 class MemberSection(Section):

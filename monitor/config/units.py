@@ -104,6 +104,7 @@ def format_size(size: int) -> str:
 
 
 _CURRENCY = r"(?:[A-Z]{0,2}[$€£¥₹]|[A-Z]{3})"
+CURRENCY_PATTERN = rf"^{_CURRENCY}?$"
 _AROUND_PRICE = re.compile(rf"^{_CURRENCY}\s*(?=[\d.])|(?<=\d)\s*{_CURRENCY}$")
 _THOUSANDS_OR_DECIMALS = re.compile(r"[1-9]\d{0,2},\d{3}")
 
@@ -130,6 +131,12 @@ def parse_price(text: str) -> Decimal:
             f" {amount.replace(',', '.')}"
         )
     return _decimal(amount, f"expected the price of one hour, such as 0.12, found {shortened(text)}")
+
+
+def currency_of(price: str) -> str:
+    """Return the symbol or the code in ``$0.12`` or ``0,12 EUR``; an empty text if there is none."""
+    found = _AROUND_PRICE.search(price.strip())
+    return found[0].strip() if found else ""
 
 
 def _decimal(text: str, problem: str) -> Decimal:

@@ -32,7 +32,7 @@ from monitor.system.http import HttpClient
 
 POOLS = ("linux", "gpu")
 REPOSITORIES = ("web", "api", "worker")
-RUNNER_HOUR_PRICE = 0.25
+RUNNER_HOUR_PRICE = "$0.25"
 # Real sockets respond in real time, so the following durations are not divided.
 LATE = 2.0
 """Seconds by which a cycle may be late before the daemon's verdict is ``blind`` (no data)."""

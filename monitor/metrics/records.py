@@ -55,6 +55,9 @@ IDLE_TIME = counter("runner_idle_seconds_total", "Total time that runners spent 
 COST = counter(
     "runner_cost_total", "Total runner cost, based on runner_hour_price. Absent if no price is set.", "pool", "region"
 )
+PRICE = gauge(
+    "runner_hour_price", "Configured price of one runner hour. Absent if no price is set.", "pool", "currency"
+)
 OVERFLOW_TIME = counter(
     "overflow_seconds_total", "Total time that a standby was open for overflow, in seconds.", "pool"
 )
@@ -149,6 +152,8 @@ def _totals(status: Status, pool: Pool) -> Samples:
     # A series that begins above 0 would hide its first increase from Prometheus.
     lost = by_cause(total.lost)
     yield from (LOST(pool.name, cause, value=lost.get(cause, 0)) for cause in LossCause)
+    if price:
+        yield PRICE(pool.name, pool.policy.currency, value=price)
     for usage in total.usage:
         yield RUNNER_TIME(pool.name, usage.region, value=usage.runner_seconds)
         yield IDLE_TIME(pool.name, usage.region, value=usage.idle_seconds)

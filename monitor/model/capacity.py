@@ -157,7 +157,11 @@ class CapacityDoc(Struct, frozen=True):
     ``summary`` is the answer in one sentence. ``change`` is what it asks for: ``objective``, ``standby``,
     ``investigate``, ``margin``, ``faster``, ``cheaper``, or empty for nothing. From 20 jobs on, there are ``losses``
     and ``values``. ``provisional`` says why they may still change, or is empty. ``regions`` are those with an active
-    cluster, and ``outages`` is null without a daemon's records. ``price`` is that of a runner hour.
+    cluster, and ``outages`` is null without a daemon's records. ``price`` is that of a runner hour, and
+    ``currency`` its symbol or code, if it has one.
+
+    ``max_runners`` is the sum of the active clusters' limits; null if one has none, or unless ``limits_known``.
+    ``needed`` is the sum that they need, as in a loss; null with too few jobs.
 
     ``limits`` has higher values of ``maxRunners`` for the active clusters, and ``warm`` other values of ``minRunners``;
     both are sums over these clusters. ``warning`` says what applying the ``values`` interrupts.
@@ -190,6 +194,10 @@ class CapacityDoc(Struct, frozen=True):
     regions: list[str] = []
     outages: list[PastOutageDoc] | None = None
     price: float | None = None
+    currency: str = ""
+    max_runners: int | None = None
+    limits_known: bool = True
+    needed: int | None = None
 
 
 class RegionNeedDoc(Struct, frozen=True):

@@ -284,7 +284,7 @@ class Policy:
         failback_window: hours in UTC (see ``Window``), empty for any time; ``drill_window`` likewise.
         drill_every: seconds between two scheduled drills; 0 for none.
         objective_within: seconds within which ``objective_percent`` of the jobs should start; 0 for ``queue_age``.
-        runner_hour_price: for estimates of the cost; 0 for none.
+        runner_hour_price: for estimates of the cost; 0 for none. ``currency`` is its symbol or code, or empty.
     """
 
     mode: Mode = Mode.OBSERVE
@@ -308,6 +308,7 @@ class Policy:
     objective_within: float = 0.0
     objective_percent: Decimal = Decimal(95)
     runner_hour_price: Decimal = Decimal(0)
+    currency: str = ""
 
     @property
     def rescues(self) -> bool:

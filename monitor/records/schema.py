@@ -264,6 +264,7 @@ class JobUsageDoc(Struct, frozen=True):
     ``repositories`` and ``workflows`` each add up to the ``total``. ``before`` is the total of the period before; null
     if that wasn't recorded. ``advice`` says what would shorten the largest of the ``waits``. ``notes`` say which
     figures rest on a sample. Without a daemon, ``losses_known`` is false, and lost jobs count as failed.
+    ``currency`` is as in the review.
     """
 
     total: FiguresDoc
@@ -275,13 +276,15 @@ class JobUsageDoc(Struct, frozen=True):
     advice: str
     notes: list[str]
     losses_known: bool = True
+    currency: str = ""
 
 
 class PoolReviewDoc(Struct, frozen=True):
     """One pool in a review. ``watched_hours`` is how much of the period was recorded.
 
     ``runners_lost`` has the jobs that lost their runner, by cause as in an incident's impact. ``job_usage`` is null if
-    the pool had neither jobs nor runners. ``switches`` has the number of its switches by kind.
+    the pool had neither jobs nor runners. ``switches`` has the number of its switches by kind. ``currency`` is that
+    of its price.
     """
 
     name: str
@@ -297,12 +300,14 @@ class PoolReviewDoc(Struct, frozen=True):
     runners_lost: dict[str, int] = {}
     job_usage: JobUsageDoc | None = None
     switches: dict[str, int] = {}
+    currency: str = ""
 
 
 class ReviewDoc(Struct, frozen=True):
     """How a period went. ``since`` is rounded down to the hour. ``unpriced`` pools are missing from the costs.
 
-    ``job_usage`` is that of all pools, and ``notes`` say what the job log lacks of the period.
+    ``job_usage`` is that of all pools, and ``notes`` say what the job log lacks of the period. ``currency`` is the
+    symbol or code of the costs; empty if the prices name none, or different ones.
     """
 
     since: int
@@ -315,3 +320,4 @@ class ReviewDoc(Struct, frozen=True):
     unpriced: list[str]
     job_usage: JobUsageDoc | None = None
     notes: list[str] = []
+    currency: str = ""

@@ -36,6 +36,7 @@ def capacity(
     """Return the answer for a pool from its rows, oldest first. ``only_losses`` skips the other advice."""
     rows = [row for row in rows if row.started_at is not None and row.ended_at is not None]
     replays = Replays(rows, question, pause)
+    limits_known = all(member.known for member in question.active)
     answer = CapacityDoc(
         pool=question.pool,
         since=min((row.at for row in rows), default=None),
@@ -48,6 +49,9 @@ def capacity(
         regions=list(dict.fromkeys(member.region for member in question.active)),
         outages=None if question.past_outages is None else list(question.past_outages),
         price=question.price or None,
+        currency=question.currency,
+        max_runners=total_limits(question.active)[1] if limits_known else None,
+        limits_known=limits_known,
     )
     answer = with_check(answer, rows, replays, pause)
     if len(rows) < _JOBS_FOR_A_SIZE:
@@ -61,6 +65,7 @@ def capacity(
     if only_losses:
         return answer
     size = size_for(replays, question.active, checked=checked)
+    answer = structs.replace(answer, needed=size.needed)
     return with_advice(_with_other_limits(answer, replays, size) if checked else answer, question, size)
 
 

@@ -93,7 +93,7 @@ def _required(
     hours = wording.WEEK_HOURS * sum(
         value.value - today[value.cluster] for value in values if value.key == "minRunners"
     )
-    cost = f", at up to {wording.weekly(hours, question.price)}" if hours else ""
+    cost = f", at up to {wording.weekly(hours, question.price, question.currency)}" if hours else ""
     for case in unmet:
         several = case.change is Change.STANDBY and sum(other.change is case.change for other in unmet) > 1
         reason = "so that the rest can carry all jobs after a failure" if several else case.reason
@@ -129,7 +129,7 @@ def _optional(answer: CapacityDoc) -> Iterator[tuple[Change, str]]:
     today = answer.limits[0]
     for option in (*answer.limits, *answer.warm):
         saved, more = today.waiting.mean - option.waiting.mean, option.min_runners - today.min_runners
-        cost = wording.weekly(abs(option.extra_hours), answer.price)
+        cost = wording.weekly(abs(option.extra_hours), answer.price, answer.currency)
         if more < 0 and option.met and saved > -_NOTICEABLE_WAIT:
             yield (
                 Change.CHEAPER,

@@ -1,9 +1,11 @@
 """Add up the capacity of all pools: the most helpful change, and what the loss of each region takes."""
 
 from collections.abc import Iterable, Sequence
+from math import inf
 from typing import Final
 
-from monitor.model.capacity import CapacityDoc, Change, FleetCapacityDoc, RegionLossDoc, RegionNeedDoc
+from monitor.model.capacity import CapacityDoc, Change, FleetCapacityDoc, RegionLossDoc, RegionNeedDoc, Sufficiency
+from monitor.model.money import currency_of_sum, with_currency
 from monitor.model.records import KEPT_DAYS
 from monitor.model.text import count, listed, name_list
 from monitor.replay.capacity_wording import WEEK_HOURS, amount
@@ -54,9 +56,27 @@ def _region(region: str, pools: Sequence[CapacityDoc]) -> RegionNeedDoc:
     details = [_requests(sized, cpu, memory), _costs(sized, runners, warm_cost), _outages(len(outages), minutes)]
     if unsized := [pool.pool for pool in served if not pool.losses]:
         details.append(f"Not included, because of too few jobs: {name_list(unsized)}.")
-    which = listed(names) if len(names) <= 3 else count(len(names), "pool")
-    sentence = f"Without {region}, you need {count(runners, 'runner')} elsewhere for {which}{provisional}."
+    sentence = f"Without {region}, you need {count(runners, 'runner')} elsewhere for {_which(names)}{provisional}."
+    sentence = f"{sentence} {_room(sized)}".rstrip()
     return RegionNeedDoc(region, names, runners, cpu, memory, warm_cost, minutes, sentence, details)
+
+
+def _which(pools: Sequence[str]) -> str:
+    return listed(pools) if len(pools) <= 3 else count(len(pools), "pool")
+
+
+def _room(sized: _Sized) -> str:
+    """Return how many runners the clusters that are left allow. One pool can't use the room of another."""
+    left = [(pool.pool, loss) for pool, loss in sized if loss.clusters]
+    if not left or any(loss.verdict == Sufficiency.UNKNOWN for _, loss in left):
+        return ""
+    limits = {name: loss.max_runners for name, loss in left if loss.max_runners is not None}
+    short = [pool.pool for pool, loss in sized if not loss.clusters or limits.get(pool.pool, inf) < (loss.needed or 0)]
+    if short:
+        return f"The limits in the other regions allow too few for {_which(short)}."
+    if len(limits) < len(left):
+        return "The limits in the other regions allow that."
+    return f"The limits in the other regions allow {sum(limits.values()):,}."
 
 
 def _sum(values: Iterable[float | None]) -> float | None:
@@ -75,20 +95,23 @@ def _requests(sized: _Sized, cpu: float | None, memory: float | None) -> str:
 
 
 def _costs(sized: _Sized, runners: int, warm_cost: float | None) -> str:
+    currency = currency_of_sum(pool.currency for pool, _ in sized if pool.price)
     sentences = [
         "Kept cold, they cost no runner hours until they run jobs.",
-        f"Keeping all of them warm costs {_week_of(runners, warm_cost)}.",
+        f"Keeping all of them warm costs {_week_of(runners, warm_cost, currency)}.",
     ]
     if warm := sum(loss.min_runners for _, loss in sized):
         cost = _sum(pool.price and pool.price * WEEK_HOURS * loss.min_runners for pool, loss in sized)
-        sentences.append(f"Today you keep {warm} warm there, for {_week_of(warm, cost)}.")
+        sentences.append(f"Today you keep {warm} warm there, for {_week_of(warm, cost, currency)}.")
     if warm_cost is not None and (unpriced := [pool.pool for pool, _ in sized if not pool.price]):
         sentences.append(f"Not included, because there is no price: {name_list(unpriced)}.")
     return " ".join(sentences)
 
 
-def _week_of(runners: int, cost: float | None) -> str:
-    return f"{amount(cost)} a week" if cost else f"{runners * WEEK_HOURS:,} runner hours a week"
+def _week_of(runners: int, cost: float | None, currency: str) -> str:
+    return (
+        f"{with_currency(amount(cost), currency)} a week" if cost else f"{runners * WEEK_HOURS:,} runner hours a week"
+    )
 
 
 def _outages(number: int, minutes: float | None) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from monitor.model.capacity import CapacityDoc, HelmValueDoc, MemberLimits, PredictionDoc, RegionLossDoc, Sufficiency
+from monitor.model.money import with_currency
 from monitor.model.text import count, listed, span
 from monitor.replay.question import Question
 from monitor.replay.queue import Starts
@@ -29,9 +30,9 @@ def amount(number: float) -> str:
     return f"{number:,.0f}" if number >= 10 else f"{round(number, 2):g}"
 
 
-def weekly(hours: float, price: float | None) -> str:
+def weekly(hours: float, price: float | None, currency: str) -> str:
     """Return the cost of so many runner hours in a week; the hours if there is no price."""
-    return f"{amount(hours * price)} a week" if price else f"{hours:,.0f} runner hours a week"
+    return f"{with_currency(amount(hours * price), currency)} a week" if price else f"{hours:,.0f} runner hours a week"
 
 
 def too_few_jobs(jobs: int, fewest: int) -> str:

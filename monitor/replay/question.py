@@ -13,7 +13,7 @@ class Question:
     Attributes:
         members: those that take jobs or could, in order of preference.
         within: seconds in which ``percent`` of the jobs should start.
-        price: of a runner hour; 0 if there is none.
+        price: of a runner hour; 0 if there is none. ``currency`` is its symbol or code, or empty.
         outages: periods in which jobs waited for another reason than capacity.
         past_outages: what the outages in its regions did to jobs; None if no daemon has recorded them.
     """
@@ -25,6 +25,7 @@ class Question:
     price: float = 0.0
     outages: Sequence[tuple[float, float]] = ()
     past_outages: Sequence[PastOutageDoc] | None = None
+    currency: str = ""
 
     @property
     def active(self) -> list[MemberLimits]:

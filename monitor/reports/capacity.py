@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from monitor.model.capacity import CapacityDoc, PredictionDoc
+from monitor.model.money import with_currency
 from monitor.model.text import plain
 from monitor.replay.capacity_fleet import fleet_capacity
 from monitor.reports.markdown import table, wrapped
@@ -37,22 +38,22 @@ def _pool(pool: CapacityDoc) -> Iterator[str]:
     for loss in pool.losses:
         if loss.one_cluster or loss.region in pool.regions:
             yield wrapped(prose(loss.sentence))
-            yield "" if all(option.met for option in loss.options) else _table(loss.options)
+            yield "" if all(option.met for option in loss.options) else _table(loss.options, pool.currency)
     yield wrapped(pool.limits_sentence)
-    yield _table(pool.limits)
+    yield _table(pool.limits, pool.currency)
     yield wrapped(pool.warm_sentence)
-    yield _table(pool.warm)
+    yield _table(pool.warm, pool.currency)
     yield wrapped(prose(f"{pool.basis} {pool.check} {pool.provisional}"))
 
 
-def _table(options: Sequence[PredictionDoc]) -> str:
+def _table(options: Sequence[PredictionDoc], currency: str) -> str:
     """Return the rows and the columns that differ; an empty text if there is nothing to compare."""
     options = [option for option in options if option.differs]
     if len(options) < 2:
         return ""
     # A limit changes the runner hours only by chance.
     with_cost = len({option.min_runners for option in options}) > 1
-    cells = [_cells(option, with_cost=with_cost) for option in options]
+    cells = [_cells(option, currency, with_cost=with_cost) for option in options]
     columns = [name for name in cells[0] if len({row[name] for row in cells}) > 1]
     rows = [[row[name] for name in columns] for row in cells]
     for option, row in zip(options, rows, strict=True):
@@ -60,7 +61,7 @@ def _table(options: Sequence[PredictionDoc]) -> str:
     return table(columns, rows, figures=True)
 
 
-def _cells(option: PredictionDoc, *, with_cost: bool) -> dict[str, str]:
+def _cells(option: PredictionDoc, currency: str, *, with_cost: bool) -> dict[str, str]:
     cells = {
         "maxRunners": "no limit" if option.max_runners is None else str(option.max_runners),
         "minRunners": str(option.min_runners),
@@ -69,7 +70,7 @@ def _cells(option: PredictionDoc, *, with_cost: bool) -> dict[str, str]:
         "Queue time": f"{option.wait_change:+,}%" if option.wait_change else "same",
     }
     if with_cost and option.extra_cost is not None:
-        cells["Cost a week"] = f"{option.extra_cost:+,.2f}" if option.extra_cost else "same"
+        cells["Cost a week"] = with_currency(f"{option.extra_cost:+,.2f}", currency) if option.extra_cost else "same"
     elif with_cost:
         cells["Hours a week"] = f"{option.extra_hours:+,.0f}" if option.extra_hours else "same"
     return cells

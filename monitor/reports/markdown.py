@@ -4,6 +4,8 @@ import textwrap
 from collections.abc import Sequence
 from datetime import UTC, datetime
 
+from monitor.model.money import with_currency
+
 WIDTH = 80
 
 
@@ -32,9 +34,9 @@ def wrapped(text: str, lead: str = "") -> str:
     )
 
 
-def money(cost: float | None) -> str:
-    """Return a cost without a currency, as the price has none."""
-    return "-" if cost is None else f"{cost:,.2f}"
+def money(cost: float | None, currency: str) -> str:
+    """Return a cost with two decimals, and with its currency if the price has one."""
+    return "-" if cost is None else with_currency(f"{cost:,.2f}", currency)
 
 
 def minute(at: float) -> str:

@@ -105,7 +105,13 @@ def _usage(review: ReviewDoc) -> Iterator[str]:
         return
     priced = any(region.cost is not None for region in review.regions)
     rows = [
-        (prose(one.region), f"{one.runner_hours:,.1f}", f"{one.idle_hours:,.1f}", money(one.cost), money(one.idle_cost))
+        (
+            prose(one.region),
+            f"{one.runner_hours:,.1f}",
+            f"{one.idle_hours:,.1f}",
+            money(one.cost, review.currency),
+            money(one.idle_cost, review.currency),
+        )
         for one in review.regions
     ]
     columns = ("Region", "Runner hours", "Idle hours", "Estimated cost", "Idle cost")[: 5 if priced else 3]

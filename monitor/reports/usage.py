@@ -24,7 +24,7 @@ def usage_sections(review: ReviewDoc) -> Iterator[str]:
         yield "## Usage by repository"
         yield _usage_table("Repository", usage, usage.repositories)
         if usage.before:
-            yield wrapped(_compared(usage.before))
+            yield wrapped(_compared(usage.before, usage.currency))
         yield "## Usage by workflow"
         yield _usage_table("Workflow", usage, usage.workflows)
         yield from _pools(review)
@@ -96,7 +96,7 @@ def _columns(usage: JobUsageDoc) -> tuple[str, ...]:
 def _cells(usage: JobUsageDoc, figures: FiguresDoc, before: FiguresDoc | None) -> tuple[str, ...]:
     """Return the cells of one line under the ``_columns`` of this usage."""
     earlier = [_change(figures.runner_hours, before.runner_hours if before else 0.0)] if usage.before else []
-    cost = [money(figures.cost)] if usage.total.cost is not None else []
+    cost = [money(figures.cost, usage.currency)] if usage.total.cost is not None else []
     failed = "-" if figures.failed is None else f"{figures.failed:,}"
     lost = f"{figures.lost:,}" if usage.losses_known else "-"
     return _hours(figures.runner_hours), *earlier, *cost, f"{figures.jobs:,}", failed, lost
@@ -136,8 +136,8 @@ def _shortened(titles: list[str], room: int) -> list[str]:
     return [name if len(name) <= room else f"{name[:head]}...{name[-tail:]}" for name in names]
 
 
-def _compared(before: FiguresDoc) -> str:
-    cost = "" if before.cost is None else f" It cost {money(before.cost)}."
+def _compared(before: FiguresDoc, currency: str) -> str:
+    cost = "" if before.cost is None else f" It cost {money(before.cost, currency)}."
     failed = "" if before.failed is None else f"{before.failed:,} failed, "
     jobs = f"Jobs in it: {before.jobs:,} ({failed}{before.lost:,} lost)."
     return f'"Change" compares the hours with the period before. {jobs}{cost}'

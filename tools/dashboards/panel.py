@@ -195,6 +195,7 @@ def _heatmap(panel: Panel) -> dict[str, Any]:
 
 def _fields(panel: Panel, overrides: Sequence[Mapping[str, Any]] = (), **own: object) -> dict[str, Any]:
     defaults: dict[str, Any] = {"unit": panel.unit, "noValue": panel.without_data}
+    defaults["thresholds"] = _thresholds([(None, GREY)])  # instead of Grafana's own, which are green and red
     if panel.decimals is not None or panel.unit == "none":
         defaults["decimals"] = panel.decimals or 0
     return {"defaults": defaults | own, "overrides": list(overrides)}

@@ -219,6 +219,9 @@ def lost_jobs() -> Panel:
 
 def runner_hours() -> list[Panel]:
     """Return runner hours, idle hours, overflow and cost in the selected time range."""
+    cost = f"max by (pool, region) (increase(arc_monitor_runner_cost_total{_POOLS}[$__range]))"
+    prices = f"last_over_time(arc_monitor_runner_hour_price{_POOLS}[$__range])"
+    with_currency = f"on (pool) group_left (currency) topk by (pool) (1, group by (pool, currency) ({prices}))"
     figures = (
         ("Runner hours", "Total runner uptime", "runner_seconds_total", "region"),
         (
@@ -237,7 +240,7 @@ def runner_hours() -> list[Panel]:
         _figure(
             "Estimated cost",
             "Runner cost at the configured hourly price",
-            {"{{region}}": _in_range("runner_cost_total", "region")},
+            {"{{region}} {{currency}}": f"sum by (region, currency) ({cost} * {with_currency})"},
             needs="runner_hour_price in the configuration",
         ),
     ]

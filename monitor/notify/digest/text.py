@@ -9,6 +9,7 @@ from typing import NamedTuple
 from monitor.assess.rules.losses import BECAUSE, REMEDIES, RUNNERS_LOST
 from monitor.model.losses import LossCause
 from monitor.model.member_name import MemberName
+from monitor.model.money import with_currency
 from monitor.model.records import JobIncident
 from monitor.model.text import HOUR, count, inline, name_list, span
 from monitor.notify.digest.queue import Ticket
@@ -185,5 +186,6 @@ def _figures(review: ReviewDoc) -> dict[str, str]:
     if review.regions:
         figures["Runner hours"] = f"{sum(region.runner_hours for region in review.regions):,.1f}"
     if costs := [region.cost for region in review.regions if region.cost is not None]:
-        figures["Cost of the pools with a price" if review.unpriced else "Cost"] = f"{sum(costs):,.2f}"
+        cost = with_currency(f"{sum(costs):,.2f}", review.currency)
+        figures["Cost of the pools with a price" if review.unpriced else "Cost"] = cost
     return figures

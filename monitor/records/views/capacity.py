@@ -125,4 +125,5 @@ def question_for(
         float(policy.objective_percent),
         float(policy.runner_hour_price),
     )
-    return Question(pool.name, members, within, percent, price, outages, None if incidents is None else waited)
+    recorded = None if incidents is None else waited
+    return Question(pool.name, members, within, percent, price, outages, recorded, policy.currency)

@@ -11,6 +11,7 @@ from monitor.model.fleet import Fleet, Pool
 from monitor.model.flow import WAITS
 from monitor.model.job_log import JobFilter
 from monitor.model.losses import by_cause
+from monitor.model.money import currencies, currency_of_sum
 from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Mark, Sample, Usage, add_usage
 from monitor.model.text import DAY, HOUR
 from monitor.records.archive import DAYS, Archive, Part
@@ -68,6 +69,7 @@ async def review(
         overflow_hours=_hours(sum(total.overflow_seconds for total in totals.values())),
         switches=_by_kind(marks.values()),
         unpriced=[pool.name for pool in pools if pool.usage and pool.usage[0].cost is None],
+        currency=currency_of_sum(currencies(fleet.pools.values())),
     )
     if log is None:
         return doc
@@ -121,10 +123,12 @@ def with_job_usage(
         if pool.name not in own and pool.name not in own_before:
             return pool
         earlier = None if before is None else own_before.get(pool.name, Period())
-        return structs.replace(pool, job_usage=job_usage(own.get(pool.name, Period()), earlier, prices, most_lines))
+        usage = job_usage(own.get(pool.name, Period()), earlier, prices, most_lines)
+        return structs.replace(pool, job_usage=structs.replace(usage, currency=pool.currency))
 
     pools = [with_usage(pool) for pool in doc.pools]
-    return structs.replace(doc, pools=pools, job_usage=job_usage(period, before, prices, most_lines))
+    total = structs.replace(job_usage(period, before, prices, most_lines), currency=doc.currency)
+    return structs.replace(doc, pools=pools, job_usage=total)
 
 
 def _pool(fleet: Fleet, pool: Pool, total: Sample, marks: Iterable[Mark]) -> PoolReviewDoc:
@@ -144,6 +148,7 @@ def _pool(fleet: Fleet, pool: Pool, total: Sample, marks: Iterable[Mark]) -> Poo
         usage=[_usage(usage, policy.runner_hour_price) for usage in sorted(total.usage, key=lambda one: one.region)],
         runners_lost=by_cause(total.lost),
         switches=_by_kind(mark for mark in marks if pool.name in mark.pools),
+        currency=policy.currency,
     )
 
 

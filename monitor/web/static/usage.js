@@ -96,7 +96,7 @@ function change(now, before) {
   return `${share > 0 ? "+" : share < 0 ? "−" : "±"}${amount(Math.abs(share))}%`;
 }
 
-function keyFigures(waiting, { total, before, repositories }) {
+function keyFigures(waiting, { total, before, repositories, currency }) {
   const idle = repositories.find((line) => line.kind === "idle")?.figures.runner_hours;
   const earlier = (field) => (before?.[field] ? `${change(total[field], before[field])} vs. before` : null);
   const joined = (...notes) => notes.filter(Boolean).join(" · ");
@@ -104,7 +104,7 @@ function keyFigures(waiting, { total, before, repositories }) {
     ["Jobs", amount(total.jobs), joined(earlier("jobs"), total.lost && `${amount(total.lost)} lost`)],
     waiting,
     ["Runner hours", amount(total.runner_hours), joined(earlier("runner_hours"), idle && `${Math.round((100 * idle) / total.runner_hours)}% idle`)],
-    ["Estimated cost", total.cost === null ? missing("No price") : money(total.cost), total.cost === null ? "Set runner_hour_price" : earlier("cost")],
+    ["Estimated cost", total.cost === null ? missing("No price") : money(total.cost, currency), total.cost === null ? "Set runner_hour_price" : earlier("cost")],
   ]);
 }
 
@@ -161,14 +161,14 @@ function columns({ total }) {
   return ["Hours", ...(total.cost === null ? [] : ["Cost"]), "Queued", "Duration", "Jobs", "Failed", "Lost"];
 }
 
-function cells({ total }, { kind, figures: now, before }, most) {
+function cells({ total, currency }, { kind, figures: now, before }, most) {
   const withoutJobs = kind === "idle" || kind === "unlogged";
   const cell = (field, format = amount) => (now[field] === null ? missing() : format(now[field]));
   const ofJobs = [mean(now.mean_queue_seconds, now.queue_estimated), mean(now.mean_run_seconds), cell("jobs"), cell("failed"), cell("lost")];
   return [
     h("span", { class: "with-bar" }, kind === "total" ? null : bar(now.runner_hours, most, withoutJobs ? "series-faint" : "series-main"),
       h("span", {}, cell("runner_hours")), before ? h("small", { class: "quiet" }, change(now.runner_hours, before.runner_hours)) : null),
-    ...(total.cost === null ? [] : [cell("cost", money)]),
+    ...(total.cost === null ? [] : [cell("cost", (cost) => money(cost, currency))]),
     ...ofJobs.map((shown) => (withoutJobs ? "" : shown)),
   ];
 }
@@ -177,7 +177,7 @@ function byPool(pools, fleet) {
   const used = pools.filter((pool) => pool.job_usage).sort((one, other) => other.job_usage.total.runner_hours - one.job_usage.total.runner_hours);
   const most = Math.max(...used.map((pool) => pool.job_usage.total.runner_hours));
   const list = (items) => h("div", { class: "figures-table optional-end" }, table("Usage by pool", ["Pool", ...columns(fleet), "Most queue time"], items.map(({ name, job_usage: own }) => [
-    h("a", { href: withOptions({ pool: name, all: "" }) }, name), ...cells(fleet, { kind: "jobs", figures: own.total, before: own.before }, most),
+    h("a", { href: withOptions({ pool: name, all: "" }) }, name), ...cells({ ...fleet, currency: own.currency }, { kind: "jobs", figures: own.total, before: own.before }, most),
     own.waits.length ? largest(own.waits).title : null,
   ])));
   const rest = used.slice(LINES_SHOWN);

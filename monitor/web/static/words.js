@@ -79,10 +79,11 @@ export function amount(number) {
   return number.toLocaleString("en", { maximumFractionDigits: number < 100 ? 1 : 0 });
 }
 
-/** Return a cost. The configured price has no currency. */
-export function money(cost) {
+/** Return a cost with the currency of the configured price, if that has one: $41.00 or 41.00 EUR. */
+export function money(cost, currency = "") {
   const digits = cost < 1000 ? 2 : 0;
-  return cost.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
+  const number = cost.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
+  return /^[A-Z]+$/.test(currency) ? `${number}\u00a0${currency}` : `${currency}${number}`;
 }
 
 /** Return the first names and the number of others. Isolating marks keep right-to-left names in order. */

@@ -1,5 +1,6 @@
 """The usage view, the overview's week, and a pool's jobs and capacity, with 2 pools and with 60."""
 
+import re
 import time
 from dataclasses import replace
 
@@ -26,7 +27,7 @@ MANY_REPOSITORIES = tuple(f"acme/{team}-{part}" for team in fleets.TEAMS for par
 
 
 def two_pools(now):
-    priced = Policy(runner_hour_price=0.2)
+    priced = Policy(runner_hour_price=0.2, currency="$")
     pools = [pool_of("linux", ["east-1", "west-1"], priced), pool_of("gpu", ["east-1"], priced)]
     clusters = {"east-1": Cluster("east-1", "us-east"), "west-1": Cluster("west-1", "us-west")}
     return fleets.loaded(samples.all_healthy(now, Fleet(clusters, {pool.name: pool for pool in pools}, (CONNECTION,))))
@@ -117,6 +118,28 @@ def test_capacity_is_one_click_from_the_overview_and_fits_a_phone(browser, site)
         page.screenshot(path=SCREENSHOTS / f"capacity-unfolded-{len(site.pools)}-pools-{width}.png")
         cut = "all => all.filter(one => one.scrollWidth > one.clientWidth).map(one => one.ariaLabel)"
         assert page.locator(".scroll, .tabs").evaluate_all(cut) == []
+    page.close()
+
+
+def test_capacity_leads_with_a_table_of_limits_and_demand(browser, site):
+    page = visit(browser, site, "capacity")
+    table = page.locator(".view table").first
+    expect(table.get_by_role("columnheader")).to_have_text(["Pool", "Limit", "Peak", "Needed", "If a region is lost"])
+    answer = page.request.get(f"{site.url}api/v1/capacity?pool={site.pools[0]}").json()
+    cells = table.get_by_role("row").filter(has=page.get_by_role("link", name=site.pools[0], exact=True)).locator("td")
+    lost = f"Without {answer['regions'][0]}: Too small (room for 4, {answer['losses'][0]['needed']} needed)"
+    expect(cells).to_contain_text([*(str(answer[name]) for name in ("max_runners", "peak", "needed")), lost])
+    page.close()
+
+
+@pytest.mark.parametrize("site", [two_pools], indirect=True)
+def test_costs_keep_the_currency_of_the_price(browser, site):
+    page = visit(browser, site, "usage")
+    expect(page.locator(".view")).to_contain_text(re.compile(r"Estimated cost\s*\$\d"))
+    expect(page.locator(".usage-table tbody tr").first).to_contain_text("$")
+    page.get_by_role("navigation", name="Views").get_by_role("link", name="Capacity").click()
+    page.locator("summary", has_text=f"{site.pools[0]}: Raise").first.click()
+    expect(page.get_by_role("group", name="Warm runners")).to_contain_text("+$")
     page.close()
 
 

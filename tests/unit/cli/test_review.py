@@ -93,6 +93,15 @@ def test_report_covers_the_last_week_at_the_given_price(here, options, cost):
     assert (region["runner_hours"], region["cost"]) == (4, cost)
 
 
+@pytest.mark.parametrize(("price", "cost"), [("$0.5", "$2.00"), ("0.5 EUR", "2.00 EUR"), ("0.5", " 2.00 ")])
+def test_report_shows_the_currency_of_the_price_and_json_keeps_numbers(here, tmp_path, price, cost):
+    (tmp_path / "config.yaml").write_text(CONFIG.replace("price: 0.5", f"price: {price}"))
+    assert cost in here("report").out
+    assert cost in here("report", "linux").out
+    review = json.loads(here("report", "-o", "json").out)
+    assert (review["regions"][0]["cost"], review["currency"]) == (2, price.replace("0.5", "").strip())
+
+
 def test_history_takes_format_too(here):
     assert len(json.loads(here("history", "--format", "json").out)) == 3
 

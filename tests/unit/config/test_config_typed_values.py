@@ -44,6 +44,29 @@ def test_price_is_read_as_typed(text):
 
 
 @pytest.mark.parametrize(
+    ("defaults", "pool", "currency"),
+    [
+        ("runner_hour_price: 0.12", "", ""),
+        ("runner_hour_price: US$ 0.12", "", "US$"),
+        ("", "runner_hour_price: 0,12 €", "€"),
+        ("runner_hour_price: $0.12", "runner_hour_price: 0.5", "$"),
+        ("runner_hour_price: $0.12", "runner_hour_price: 0.5 EUR", "EUR"),
+        ("currency: CHF", "runner_hour_price: 0.5", "CHF"),
+    ],
+)
+def test_price_keeps_its_currency(defaults, pool, currency):
+    settings = parse(configured(defaults, pool), SOURCE)
+    assert settings.fleet.pools["linux"].policy.currency == currency
+    assert parse(show(settings), SOURCE).fleet == settings.fleet
+
+
+def test_prices_in_different_currencies_get_a_warning():
+    pool = "  gpu: {members: [{cluster: eu, runner_group: arc-gpu}], runner_hour_price: 2 EUR}"
+    settings = parse(f"{MINIMAL}{pool}\ndefaults: {{runner_hour_price: $1}}\n", SOURCE)
+    assert any("totals add up $ and EUR" in warning for warning in advise(settings))
+
+
+@pytest.mark.parametrize(
     ("line", "cause"),
     [
         ("objective_percent: most", "expected a percentage such as 99.5, found 'most'"),
@@ -51,6 +74,7 @@ def test_price_is_read_as_typed(text):
         ("objective_percent: 101%", "expected at most 100"),
         ("runner_hour_price: 1,200", "ambiguous; write 1200 or 1.200"),
         ("runner_hour_price: $0.002/min", "expected the price of one hour"),
+        ("currency: euro", "expected a symbol such as $ or a code such as EUR, found 'euro'"),
         ("runner_hour_price: 12 cents", "expected the price of one hour"),
     ],
 )

@@ -42,6 +42,35 @@ def test_lost_region_adds_up_its_pools_and_counts_a_shared_outage_once():
     assert eu.details[1].endswith("costs 2,100 a week. Today you keep 1 warm there, for 42 a week.")
 
 
+@pytest.mark.parametrize(
+    ("standbys", "room"),
+    [
+        ([US, US], "allow 80."),
+        ([US, replace(US, max_runners=None)], "allow that."),
+        ([US, replace(US, max_runners=2)], "allow too few for gpu."),
+        ([US, None], "allow too few for gpu."),
+        ([None, None], "elsewhere for linux and gpu."),
+        ([US, replace(US, known=False)], "elsewhere for linux and gpu."),
+    ],
+)
+def test_lost_region_says_whether_the_others_have_room(standbys, room):
+    pools = zip(("linux", "gpu"), standbys, strict=True)
+    (eu,) = fleet_capacity([answer(name, 4, [EU, other] if other else [EU]) for name, other in pools]).regions
+    assert eu.sentence.replace(" (provisional)", "").endswith(room)
+
+
+def test_pool_has_the_limit_and_the_need_of_its_active_clusters():
+    linux, unread = answer("linux", 8), answer("linux", 0, [replace(EU, known=False)])
+    assert (linux.max_runners, linux.limits_known, linux.peak, linux.needed) == (40, True, 8, 10)
+    assert (unread.max_runners, unread.limits_known, unread.needed) == (None, False, None)
+
+
+def test_every_cost_has_the_currency_of_the_price():
+    text = " ".join(capacity_text([answer("docs", 1, price=0.25, currency="$")]).split())
+    for cost in ("for $42 a week", "warm costs $", "+$4"):
+        assert cost in text
+
+
 def test_sums_name_what_they_lack():
     pools = [answer("linux", 8, price=1), answer("bare", 4, [replace(EU, cpu=None)]), answer("new", 0)]
     text = " ".join(fleet_capacity(pools).regions[0].details)
