@@ -1,13 +1,16 @@
 """Store the objects of one simulated Kubernetes cluster, with history for watches, logs and certificates."""
 
 import asyncio
+import heapq
+import math
 import ssl
 import tempfile
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from ipaddress import IPv4Address
+from itertools import islice, takewhile
 from pathlib import Path
 from typing import Any
 
@@ -95,7 +98,7 @@ class Bell:
 
 @dataclass(slots=True)
 class Log:
-    """Log of a container. The periodic lines (heartbeats) of a healthy listener are computed when it is read.
+    """Log of a container. Routine lines, and the heartbeats of a healthy listener, are computed when it is read.
 
     Attributes:
         beat: returns the heartbeat line for a time.
@@ -106,7 +109,9 @@ class Log:
         lost: its node does not respond.
     """
 
-    lines: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=_LOG_LINES))
+    lines: deque[tuple[float, str | Callable[[], Sequence[str]]]] = field(
+        default_factory=lambda: deque(maxlen=_LOG_LINES)
+    )
     beat: Callable[[float], str] = str
     beat_every: float = _BEAT_SECONDS
     beats_from: float | None = None
@@ -119,14 +124,28 @@ class Log:
         self.lines.append((at, line))
         self.bell.ring()
 
-    def read(self, now: float) -> list[tuple[float, str]]:
-        """Return the newest lines with their times, oldest first."""
+    def write_lazily(self, at: float, lines: Callable[[], Sequence[str]]) -> None:
+        """Append routine lines that are made only when they are read. A follower gets them with the next change."""
+        self.lines.append((at, lines))
+
+    def read(self, now: float, tail: int | None = None, since: float = -math.inf) -> list[tuple[float, str]]:
+        """Return the last ``tail`` lines from a time on, with their times, oldest first."""
+        newest_first = heapq.merge(self._beats(now), self._written(), key=lambda line: -line[0])
+        return list(islice(takewhile(lambda line: line[0] >= since, newest_first), tail))[::-1]
+
+    def _written(self) -> Iterator[tuple[float, str]]:
+        for at, entry in reversed(self.lines):
+            for line in (entry,) if isinstance(entry, str) else reversed(entry()):
+                yield at, line
+
+    def _beats(self, now: float) -> Iterator[tuple[float, str]]:
         if self.beats_from is None:
-            return list(self.lines)
+            return
         until = now if self.beats_until is None else self.beats_until
         count = int((until - self.beats_from) / self.beat_every) + 1
-        times = (self.beats_from + turn * self.beat_every for turn in range(max(0, count - _LOG_LINES), count))
-        return sorted((*self.lines, *((at, self.beat(at)) for at in times)), key=lambda line: line[0])
+        for turn in reversed(range(max(0, count - _LOG_LINES), count)):
+            at = self.beats_from + turn * self.beat_every
+            yield at, self.beat(at)
 
 
 @dataclass(slots=True)

@@ -13,7 +13,7 @@ from urllib.parse import parse_qsl, unquote
 import msgspec
 from starlette.types import Receive, Scope, Send
 
-from monitor.sim.cluster import Json, KubeCluster
+from monitor.sim.cluster import Json, KubeCluster, Log
 from monitor.sim.kube_objects import API_VERSION, API_VERSIONS, GROUP, PLURALS
 from monitor.sim.middleware import hung_up, lose
 from monitor.sim.timeline import http_date, rfc3339
@@ -85,9 +85,7 @@ class Streams:
         """
         about = pod["metadata"]
         log = self._cluster.log(about["uid"])
-        lines = log.read(self._world.now)
-        if params.get("tailLines", "").isdigit():
-            lines = lines[len(lines) - min(len(lines), int(params["tailLines"])) :]
+        lines = _requested(log, params, self._world.now)
         last, sent = 0.0, 0
         while True:
             for at, text in lines:
@@ -96,7 +94,7 @@ class Streams:
             if not self._runs(about["namespace"], about["name"], about["uid"]):
                 return
             await self._next()
-            now = log.read(self._world.now)
+            now = log.read(self._world.now, since=last)
             same = [each for each in now if each[0] == last]
             lines = same[sent:] + [each for each in now if each[0] > last]
 
@@ -252,9 +250,7 @@ class KubeApi:
         if log.lost:
             text = f'Get "https://10.0.0.1:10250/containerLogs/{about["name"]}": dial tcp 10.0.0.1:10250: i/o timeout'
             return status(500, "InternalError", text)
-        lines = log.read(self._world.now)
-        if params.get("tailLines", "").isdigit():
-            lines = lines[len(lines) - min(len(lines), int(params["tailLines"])) :]
+        lines = _requested(log, params, self._world.now)
         stamped = params.get("timestamps") == "true"
         text = "".join(f"{_nanos(at)} {line}\n" if stamped else f"{line}\n" for at, line in lines)
         return KubeReply(200, text.encode(), "text/plain")
@@ -396,12 +392,19 @@ def _whole(plural: str, obj: Json) -> Json:
     return {"apiVersion": API_VERSIONS.get(plural, API_VERSION), "kind": PLURALS[plural], **obj}
 
 
+def _requested(log: Log, params: Mapping[str, str], now: float) -> list[tuple[float, str]]:
+    """Return the lines that ``tailLines`` and ``sinceSeconds`` select."""
+    tail, seconds = params.get("tailLines", ""), params.get("sinceSeconds", "")
+    return log.read(now, int(tail) if tail.isdigit() else None, now - int(seconds) if seconds.isdigit() else 0.0)
+
+
 def _started(pod: Json) -> bool:
     states = [one["state"] for one in pod["status"].get("containerStatuses", ())]
     restarted = any(one.get("restartCount") for one in pod["status"].get("containerStatuses", ()))
     return restarted or any("running" in state or "terminated" in state for state in states)
 
 
+@lru_cache(maxsize=256)  # many lines have the same time
 def _nanos(at: float) -> str:
     return rfc3339(at).replace("Z", f".{int(at % 1 * 1e9):09d}Z")
 

@@ -305,6 +305,9 @@ class Listener:
             bounds = {"min": self.scale_set.min_runners, "max": self.scale_set.max_runners}
             self._info("Calculated target runner count", **{"assigned job": assigned, "decision": desired}, **bounds)
         self.scale_set.request(desired)
+        now, own = self.arc.timeline.now, self.scale_set
+        lines = partial(self.texts.message_handled, now, own.namespace, own.runner_set, desired)
+        self.arc.cluster.log(self.uid).write_lazily(now, lines)
         self._reads += 1
         if self.scale_set.min_runners == self.scale_set.desired < len(self.scale_set.runners):
             self._later(_POLL_SECONDS, partial(self._poll_ended, self._reads))

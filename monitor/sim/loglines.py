@@ -1,5 +1,6 @@
 """Log lines of ARC's listener for each release (``actions/scaleset`` client from 0.14 on, zap before)."""
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -22,9 +23,15 @@ _LINES: Final[Mapping[str, tuple[str, str]]] = {
     "Starting listener": (f"{_ARC}/main.go:134", ""),
     "Handling initial session statistics": ("listener/listener.go:160", "listener"),
     "Calculated target runner count": (f"{_ARC}/scaler/scaler.go:250", "worker"),
+    "Compare": (f"{_ARC}/scaler/scaler.go:197", "worker"),
+    "Preparing EphemeralRunnerSet update": (f"{_ARC}/scaler/scaler.go:203", "worker"),
+    "Ephemeral runner set scaled.": (f"{_ARC}/scaler/scaler.go:219", "worker"),
     "Getting next message": ("listener/listener.go:179", "listener"),
 }
 """Source and component of each log line of 0.14.2; a source without a host is a file of the scale set client."""
+
+_DUMP: Final = '{"metadata":{},"spec":{"patchID":-1,"ephemeralRunnerSpec":{"metadata":{},"spec":{"containers":null}}}}'
+_DEBUG: Final = 'level=DEBUG source=github.com/hashicorp/go-retryablehttp@v0.7.8/client.go:678 msg="performing request"'
 
 _LOGGERS: Final = {
     "": "listener-app",
@@ -70,8 +77,19 @@ class ListenerTexts:
         rest = _after_time(self.version, text, tuple(pairs.items()))
         if not self.modern:
             return f"{rfc3339(at)}{rest}"
-        stamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
-        return f"time={stamp}{rest}"
+        return f"time={_milliseconds(at)}{rest}"
+
+    def message_handled(self, at: float, namespace: str, runner_set: str, replicas: int) -> list[str]:
+        """Return the lines that follow each message from GitHub, at the chart's default log level ``debug``."""
+        lines = [
+            self.info(at, "Compare", original=_DUMP, patch=_DUMP),
+            self.info(at, "Preparing EphemeralRunnerSet update", json=f'{{"spec":{{"replicas":{replicas}}}}}'),
+            self.info(at, "Ephemeral runner set scaled.", namespace=namespace, name=runner_set, replicas=replicas),
+            self.info(at, "Getting next message", lastMessageID=0),
+        ]
+        if self.modern:
+            lines.append(f"time={_milliseconds(at)} {_DEBUG} method=GET url={self._queue}")
+        return lines
 
     # Last lines before an exit.
 
@@ -172,6 +190,11 @@ class ListenerTexts:
         return f"{self.api}/orgs/{organization}/actions/runners/registration-token"
 
 
+@lru_cache(maxsize=64)
+def _milliseconds(at: float) -> str:
+    return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
 @lru_cache(maxsize=1024)
 def _after_time(version: str, text: str, pairs: tuple[tuple[str, object], ...]) -> str:
     """Return a routine line without its time; listeners repeat the same few lines constantly."""
@@ -189,8 +212,8 @@ def _after_time(version: str, text: str, pairs: tuple[tuple[str, object], ...]) 
 def _quoted(value: object) -> str:
     """Quote as Go's ``slog`` does."""
     text = str(value)
-    return f'"{text}"' if not text or any(sign in text for sign in ' ="') else text
+    return json.dumps(text) if not text or any(sign in text for sign in ' ="') else text
 
 
 def _json(value: object) -> str:
-    return f'"{value}"' if isinstance(value, str) else str(value)
+    return json.dumps(value) if isinstance(value, str) else str(value)

@@ -3,15 +3,15 @@
 The order of the changes to its two objects, and the seconds between them, follow recordings of ARC 0.14.2.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING
 
-from monitor.sim import kube_objects, runner_log
+from monitor.sim import controller_lines, kube_objects, runner_log
 from monitor.sim.arc_objects import RUNNER
-from monitor.sim.controller import retry_seconds
+from monitor.sim.controller import LONGEST_RETRY_SECONDS, retry_seconds
 from monitor.sim.job_pod import PREPARE_SECONDS, PendingJobPod
 from monitor.sim.jobs import Job
 from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS, Json
@@ -117,6 +117,7 @@ class EphemeralRunner:
         self._scheduled_at: float | None = None
         self._pulls = False
         self._retries = 0
+        self._next_error_after = 0.0
         self._failures: dict[str, str | bool] = {}
         self._sidecars: dict[str, Json] = {}
         self._created_at = self.arc.timeline.now
@@ -202,6 +203,7 @@ class EphemeralRunner:
         self._finish_init_containers()
         self._status(phase=self.arc.behaviour.idle_phase, ready=True)
         self.scale_set.count()
+        self._log_step(controller_lines.STARTED)
         if self.arc.runners_failing:
             self._while_alive(_CRASH_SECONDS, self._pod_failed)
             return
@@ -214,6 +216,7 @@ class EphemeralRunner:
             defect(self)
             return
         self.registered.deaf = self.arc.runners_deaf
+        self.write_log(runner_log.STARTING)
         self.connect()
 
     def _containers(self, state: Json) -> list[Json]:
@@ -228,12 +231,11 @@ class EphemeralRunner:
             done = {"terminated": kube_objects.terminated(0, "Completed", now, now)}
             self._pod_status(initContainerStatuses=[{**init, "state": done} for init in waited])
 
-    def write_log(self, lines: Iterable[str]) -> None:
-        """Add lines to the log of its container, if its pod exists."""
+    def write_log(self, lines: Sequence[str]) -> None:
+        """Add lines in the form of ``runner_log`` to the log of its container, if its pod exists."""
         if (pod := self._pod()) is not None:
-            log, now = self.arc.cluster.log(pod["metadata"]["uid"]), self.arc.timeline.now
-            for line in lines:
-                log.write(now, runner_log.stamped(now, line))
+            now = self.arc.timeline.now
+            self.arc.cluster.log(pod["metadata"]["uid"]).write_lazily(now, partial(runner_log.stamped, now, lines))
 
     def stay_offline(self, lines: Sequence[str], every: float = 0.0) -> None:
         """Log these lines instead of connecting: once, or again after ``every`` simulated seconds."""
@@ -321,6 +323,7 @@ class EphemeralRunner:
         """Connect to GitHub once its pod runs, unless the cluster can't reach it."""
         dead = self.node_lost or self.crash_loops or self.defective or self._had_job
         if self.phase == "Running" and not (self.arc.egress_lost or self.registered.online or dead):
+            self.write_log(runner_log.CONNECTED)
             self.arc.github.connect_runner(self.registered)
 
     def remove(self) -> None:
@@ -480,6 +483,7 @@ class EphemeralRunner:
 
     def _begin(self, job: Job) -> None:
         self._had_job = True
+        self.write_log(runner_log.GOT_JOB)
         if reason := self.arc.job_pods_stuck:
             manifest = self.arc.objects.job_pod(self._resource)
             pod = self.job_pod = PendingJobPod(self.arc.cluster, manifest, reason, job, lambda: self._run(job))
@@ -567,11 +571,12 @@ class EphemeralRunner:
             self._submit_pod()
 
     def _create_pod_late(self) -> None:
-        if self._gone:
-            return
-        self._submit_pod()
-        if self.has_pod:
-            self._log("Created ephemeral runner pod")
+        if not self._gone:
+            self._submit_pod()
+
+    def _log_step(self, step: controller_lines.Step) -> None:
+        if not self.arc.idle:
+            self.arc.controller.log_step(step, self.scale_set.namespace, self.scale_set.runner_set, self.name)
 
     def _log(self, message: str, error: str = "") -> None:
         self.arc.controller.log_about("EphemeralRunner", self.scale_set.namespace, self.name, message, error)
@@ -579,7 +584,7 @@ class EphemeralRunner:
     def _submit_pod(self) -> None:
         """Create the pod, unless the cluster refuses it."""
         if refusal := self.arc.controller.pod_refusal:
-            self._log("Failed to create the pod", refusal)
+            self._log_refusal(refusal)
             self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
         refusals = self.arc.controller.secret_refusals
@@ -602,6 +607,7 @@ class EphemeralRunner:
         self.phase = "Pending"
         self._scheduled_at = None
         self.arc.cluster.put("pods", {**self.arc.objects.runner_pod(self._resource), "status": {"phase": "Pending"}})
+        self._log_step(controller_lines.GOT_POD)
         if self.arc.pods_to_reject > 0:
             self.arc.pods_to_reject -= 1
             self._reject_at_node()
@@ -617,6 +623,14 @@ class EphemeralRunner:
         else:
             self._schedule()
         self._later(self._start_seconds(), self.start)
+
+    def _log_refusal(self, error: str) -> None:
+        """Log a refused pod as rarely as ARC retries it. The simulator retries sooner, so that a repair shows soon."""
+        waited = self.arc.timeline.now - self._created_at
+        if waited >= self._next_error_after:
+            self._log("Failed to create the pod", error)
+            self.arc.controller.log_returned("EphemeralRunner", self.scale_set.namespace, self.name, error)
+            self._next_error_after = waited + min(waited, self.arc.timeline.paced(LONGEST_RETRY_SECONDS))
 
     def _reject_at_node(self) -> None:
         """Fail the pod without a container, as a kubelet does that has less room than the scheduler assumed."""
@@ -671,6 +685,7 @@ class EphemeralRunner:
         """Delete the pod, and add it to the failures in the status."""
         if (pod := self._pod()) is not None:
             self._delete_pod()
+            self._log_step(controller_lines.POD_FAILED)
             at = rfc3339(self.arc.timeline.now) if self.arc.behaviour.backs_off else True
             self._failures[pod["metadata"]["uid"]] = at
             self._status(ready=False, failures=dict(self._failures))
@@ -695,6 +710,8 @@ class EphemeralRunner:
             return
         self.phase = "Succeeded"
         self.arc.github.remove_runner(self.registered)
+        if self._had_job:
+            self.write_log(runner_log.FINISHED)
         self._exit(0, reason)  # the pod's phase is still Running
         if self.arc.behaviour.marks_finished:
             self._status(phase="Succeeded", ready=False)
@@ -728,6 +745,7 @@ class EphemeralRunner:
     def delete(self) -> None:
         """Delete the EphemeralRunner, and soon afterwards its pod."""
         self._gone = True
+        self._log_step(controller_lines.DELETED if self.registered.id % 4 else controller_lines.DELETED_TWICE)
         self.scale_set.runners.pop(self.name, None)
         if self.job_pod is not None:
             self.job_pod.delete()
@@ -761,6 +779,7 @@ class EphemeralRunner:
         runner["metadata"]["managedFields"] = [kube_objects.field_manager("manager", self._created_at)]
         self._resource = cluster.put("ephemeralrunners", runner)
         self._status(runnerId=self.registered.id, runnerName=self.name)
+        self._log_step(controller_lines.REGISTERED)
 
     def _pending(self, reason: str) -> None:
         if reason == "Unschedulable":

@@ -4,7 +4,7 @@ The forms follow the sources of actions/runner. ARC's image sets ``ACTIONS_RUNNE
 in the container's log. A line that begins with a level here gets the trace's prefix from ``stamped``.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from monitor.sim.timeline import rfc3339
@@ -25,10 +25,65 @@ _HELPER: Final = "/home/runner/run-helper.sh: line 36:"
 _FAREWELL: Final = "Exiting runner..."
 _HTTP: Final = "System.Net.Http.HttpRequestException:"
 
+STARTING: Final = (
+    "INFO HostContext] No proxy settings were found based on environmental variables (http_proxy/https_proxy)",
+    *(f"INFO HostContext] Well known directory '{name}': '/home/runner'" for name in 6 * ("Bin", "Root")),
+    "INFO HostContext] Well known config file 'Credentials': '/home/runner/.credentials'",
+    "INFO Listener] Runner is built for Linux (X64) - linux-x64.",
+    "INFO Listener] RuntimeInformation: Ubuntu 24.04.3 LTS.",
+    "INFO Listener] Validating directory permissions for: '/home/runner'",
+    "INFO CommandLineParser] Parsing 1 args",
+    "INFO Runner] ExecuteCommand",
+    "INFO Runner] Saved 412 bytes to '/home/runner/.runner'.",
+    "INFO ConfigurationManager] Is configured: True",
+    "INFO Runner] Set runner startup type - Manual",
+    "INFO Runner] Using BrokerMessageListener",
+    "INFO BrokerMessageListener] Loading Credentials",
+    "INFO RSAFileKeyManager] Loading RSA key parameters from file /home/runner/.credentials_rsaparams",
+    "INFO BrokerMessageListener] Attempt to create session.",
+    "INFO BrokerMessageListener] Connecting to the Broker Server...",
+)
+"""What the runner's program logs before it has reached GitHub."""
 
-def stamped(at: float, line: str) -> str:
-    """Return a line as the container's log has it."""
-    return f"[RUNNER {rfc3339(at).replace('T', ' ')} {line}" if line.startswith(_LEVELS) else line
+CONNECTED: Final = (
+    "INFO BrokerMessageListener] VssConnection created",
+    "INFO Terminal] WRITE LINE: ",
+    "",
+    "√ Connected to GitHub",
+    "",
+    "INFO BrokerMessageListener] Session created.",
+    "INFO Terminal] WRITE LINE: {now}: Listening for Jobs",
+    "{now}: Listening for Jobs",
+    "INFO JobDispatcher] Set runner/worker IPC timeout to 30 seconds.",
+)
+
+GOT_JOB: Final = (
+    "INFO BrokerMessageListener] Message '1' received.",
+    "INFO JobDispatcher] Job request 0 for plan 0 job 0 received.",
+    "INFO Terminal] WRITE LINE: {now}: Running job: build",
+    "{now}: Running job: build",
+    "INFO BrokerMessageListener] Received job status event. JobState: Busy",
+    "WARN GitHubActionsService] GET request to https://broker.actions.example/message has been cancelled.",
+    "ERR  BrokerServer] Catch exception during request",
+    "ERR  BrokerServer] System.Threading.Tasks.TaskCanceledException: The operation was canceled.",
+    *(f"ERR  BrokerServer] {frame}" for frame in _FRAMES),
+    "[WORKER {now} INFO Worker] Waiting to receive the job message from the channel.",
+)
+"""A healthy runner logs these errors when it cancels its poll for messages."""
+
+FINISHED: Final = (
+    "{now}: Job build completed with result: Succeeded",
+    "√ Removed .credentials",
+    "√ Removed .runner",
+    "Runner listener exit with 0 return code, stop the service, no retry needed.",
+    _FAREWELL,
+)
+
+
+def stamped(at: float, lines: Iterable[str]) -> list[str]:
+    """Return lines as the container's log has them; ``{now}`` stands for the time."""
+    now = rfc3339(at).replace("T", " ")
+    return [(f"[RUNNER {now} {line}" if line.startswith(_LEVELS) else line).replace("{now}", now) for line in lines]
 
 
 def _exception(source: str, *chain: str) -> Iterator[str]:
@@ -42,8 +97,8 @@ def _exception(source: str, *chain: str) -> Iterator[str]:
 def _terminated(exception: str, message: str) -> Lines:
     """Return the last lines of a runner that had its session, and then met an error that it does not retry."""
     return (
-        "INFO BrokerMessageListener] Session created.",
-        "INFO Terminal] WRITE LINE: Listening for Jobs",
+        *STARTING,
+        *CONNECTED,
         "ERR  BrokerServer] Catch exception during request",
         f"ERR  Terminal] WRITE ERROR: An error occurred: {message}",
         f"An error occurred: {message}",

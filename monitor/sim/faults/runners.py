@@ -26,7 +26,11 @@ class RunnerFaults(FaultGroup):
     def runners_cant_connect(self, *, cluster: str, error: str = "certificate", scale_set: str = "") -> Lasting:
         """Let runners stay offline, and log an error every 30 s: certificate, dns or proxy. Listeners work."""
         lines = _chosen(error, runner_log.CONNECTION_ERRORS)
-        defect = partial(EphemeralRunner.stay_offline, lines=lines, every=runner_log.RETRY_SECONDS)
+
+        def defect(runner: EphemeralRunner) -> None:
+            runner.write_log(runner_log.STARTING)
+            runner.stay_offline(lines, every=runner_log.RETRY_SECONDS)
+
         return self._instead_of_connecting(cluster, scale_set, defect)
 
     def start_script_hangs(self, *, cluster: str, lines: Sequence[str] = (), scale_set: str = "") -> Lasting:

@@ -24,7 +24,9 @@ def listener(world: World, cluster: str) -> Listener:
 
 
 def pods(world: World, cluster: str) -> list[Any]:
-    return list(world.clusters[cluster].list("pods", "arc-systems"))
+    """Return the listeners' pods."""
+    found = world.clusters[cluster].list("pods", "arc-systems")
+    return [pod for pod in found if pod["spec"]["containers"][0]["name"] == "listener"]
 
 
 def exit_evidence(world: World, clock: SimClock, cluster: str, name: str) -> str:

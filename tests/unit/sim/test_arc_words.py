@@ -49,5 +49,5 @@ def test_exit_messages_match_arc(log: str, chain: str) -> None:
 @pytest.mark.parametrize("text", _LINES)
 def test_regular_log_line_has_arcs_source_and_component(text: str) -> None:
     ours = TEXTS.info(0.0, text)
-    [theirs] = {re.sub(r"^time=\S+", "", line) for line in recorded("app") if f'msg="{text}"' in line}
+    [theirs] = {re.sub(r"^time=\S+", "", line) for line in recorded("app") if re.search(f'msg="?{text}"? ', line + " ")}
     assert theirs.startswith(re.sub(r"^time=\S+", "", ours))

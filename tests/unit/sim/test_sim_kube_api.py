@@ -69,11 +69,11 @@ async def test_lists_have_kind_version_and_metadata(path: str, kind: str, versio
     [
         (LISTENERS, 1),
         ({"labelSelector": "app.kubernetes.io/component==runner"}, 6),
-        ({"labelSelector": "app.kubernetes.io/component!=runner"}, 1),
+        ({"labelSelector": "app.kubernetes.io/component!=runner"}, 2),
         ({"labelSelector": "actions-ephemeral-runner"}, 6),
         ({"labelSelector": "app.kubernetes.io/component=runner,actions.github.com/scale-set-name=other"}, 0),
-        ({"fieldSelector": "metadata.namespace=arc-systems"}, 1),
-        ({"fieldSelector": "status.phase=Running"}, 7),
+        ({"fieldSelector": "metadata.namespace=arc-systems"}, 2),
+        ({"fieldSelector": "status.phase=Running"}, 8),
     ],
 )
 async def test_selectors_filter_pods(params: dict[str, str], count: int) -> None:
@@ -96,10 +96,10 @@ async def test_long_lists_come_in_pages_that_expire() -> None:
         token = body["metadata"].get("continue", "")
         if not token:
             break
-    assert len(names) == len(set(names)) == 7
+    assert len(names) == len(set(names)) == 8
 
     _, body = await get(world, "/api/v1/pods", limit="3")
-    assert body["metadata"]["remainingItemCount"] == 4
+    assert body["metadata"]["remainingItemCount"] == 5
     clock.advance(400)
     status, body = await get(world, "/api/v1/pods", **{"limit": "3", "continue": body["metadata"]["continue"]})
     assert (status, body["kind"], body["reason"]) == (410, "Status", "Expired")

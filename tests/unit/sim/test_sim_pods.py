@@ -39,15 +39,15 @@ def test_listeners_are_selected_without_excluded_labels() -> None:
     run(world, clock, 30)
     selected = selection({"labelSelector": LISTENER_SELECTOR})
     everything = list(world.clusters["eu"].list("pods"))
-    assert len(everything) == 3
+    assert len(everything) == 4
     assert [pod["metadata"]["name"] for pod in everything if selected(pod)] == [listener(world, "eu").name]
 
 
 def test_log_format_matches_the_release() -> None:
     for version, mark in (("0.14.2", 'msg="Getting next message"'), ("0.13.1", "\tGetting next message\t")):
-        world, clock = started(120, arc_version=version)
+        world, clock = started(120, arc_version=version, interval=0)
         lines = [line for _, line in world.clusters["eu"].log(listener(world, "eu").uid).read(clock.now())]
-        assert sum(mark in line for line in lines) == 3
+        assert sum(mark in line for line in lines) == 4  # three polls, and the first statistics
     assert ListenerTexts("0.14.2", "s/").modern
     assert not ListenerTexts("0.13.1", "s/").modern
 

@@ -4,6 +4,7 @@ import pytest
 from support.sim.client import run
 
 from monitor.sim.build import build_world
+from monitor.sim.cluster import Log
 from monitor.sim.timeline import SimClock
 
 
@@ -134,3 +135,39 @@ def test_failed_warm_runners_are_not_replaced_and_jobs_still_run():
 def test_unknown_error_is_refused():
     with pytest.raises(ValueError, match="one of certificate, dns, proxy"):
         Site().start("runners_cant_connect", error="firewall")
+
+
+def controller_log(site):
+    return site.arc.cluster.log("controller-of-eu").read(site.world.now)
+
+
+@pytest.mark.parametrize("json_logs", [False, True])
+def test_controller_logs_about_75_lines_for_a_job(json_logs):
+    site = Site()
+    site.arc.controller.json_logs = json_logs
+    site.job()
+    site.run(120)
+    lines = [line for _, line in controller_log(site)]
+    assert 70 <= len(lines) <= 80
+    assert {line.startswith("{") for line in lines} == {json_logs}
+
+
+@pytest.mark.parametrize("fault", ["secrets_refused", "pods_refused"])
+def test_controller_logs_an_error_that_lasts_ever_more_rarely(fault):
+    site = Site()
+    site.start(fault)
+    site.job()
+    site.run(1400)
+    *_, first, second, third = (at for at, line in controller_log(site) if "Reconciler error" in line)
+    assert third - second == pytest.approx(2 * (second - first), rel=0.1)
+    assert third - second > 400
+
+
+def test_routine_lines_are_made_only_as_far_as_they_are_read():
+    log, made = Log(), []
+    for at in range(5):
+        log.write_lazily(at, lambda at=at: made.append(at) or [f"{at}a", f"{at}b"])
+    assert made == []
+    assert log.read(9, tail=3) == [(3, "3b"), (4, "4a"), (4, "4b")]
+    assert made == [4, 3]
+    assert log.read(9, since=4) == [(4, "4a"), (4, "4b")]
