@@ -183,25 +183,6 @@ def current_step(intent: Intent) -> Step | None:
     return next((step for step in intent.steps if step.name not in intent.finished), None)
 
 
-def proving(intents: Iterable[Intent], fleet: Fleet, cluster: str) -> frozenset[str]:
-    """Return the scale sets of a cluster, by their GitHub name, where a running switch waits for a job to start.
-
-    They are watched from the start of the switch: a runner that had a job before its gate opened proves nothing.
-    """
-    waited = {
-        member
-        for intent in intents
-        for step in intent.steps
-        if intent.running and step.action is StepAction.VERIFY
-        for member in step.members
-    }
-    return frozenset(
-        fleet.pools[pool].member(cluster).scale_set
-        for pool, where in map(MemberName.parse, waited)
-        if where == cluster and pool in fleet.pools and any(one.cluster == cluster for one in fleet.pools[pool].members)
-    )
-
-
 def recorded(
     intent: Intent, step: Step, text: str, calls: tuple[str, ...], now: float, *, image: GateImage | None = None,
     proven: bool = True,

@@ -7,6 +7,7 @@ from dataclasses import replace
 from monitor.assess.blocked_jobs import with_needs
 from monitor.assess.checks import drift, prove
 from monitor.assess.conflict import loses, unwatched_double
+from monitor.assess.diagnosis import in_order
 from monitor.assess.evidence import reported_flow
 from monitor.assess.flow import with_flows
 from monitor.assess.gap_findings import inquiries, with_gaps
@@ -15,9 +16,9 @@ from monitor.assess.grading import capped, graded
 from monitor.assess.matching import Matches, matches
 from monitor.assess.memory import Memory
 from monitor.assess.memory_update import remember
-from monitor.assess.next_poll import doubted_counts, suspect_listeners, unclear_starts
+from monitor.assess.next_poll import forgotten_runners, suspect_listeners
 from monitor.assess.pipeline import with_pipelines
-from monitor.assess.registry import RANK, RULES
+from monitor.assess.registry import RULES
 from monitor.assess.response import Response, respond
 from monitor.assess.runner_versions import wanted_versions
 from monitor.assess.unmanaged import unmanaged
@@ -56,7 +57,7 @@ def assess(
     """
     view, responses = _diagnose(view_of(memory, snapshot, fleet, pools, now))
     memory = view.memory
-    judge = Judge(view, responses, RANK)
+    judge = Judge(view, responses, in_order)
     judge.all()
     assessment = Assessment(
         at=now,
@@ -92,8 +93,7 @@ def assess(
         memory,
         tracks=judge.tracks,
         suspects=suspect_listeners(view),
-        unclear=unclear_starts(view),
-        doubted=doubted_counts(view),
+        forgotten=forgotten_runners(view),
         inquiries=inquiries(view),
         doubles=_doubles(view),
     ), assessment

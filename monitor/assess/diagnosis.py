@@ -1,11 +1,11 @@
-"""Choose the one finding that is named as the cause. Incidents, ``check`` and ``explain`` all ask here."""
+"""Choose the one finding that is named as the cause. Verdicts, incidents, ``check`` and ``explain`` all ask here."""
 
 from collections.abc import Iterable
 from typing import Protocol, TypeVar
 
 from monitor.assess.registry import RANK, RULES
 from monitor.assess.rules import capacity, clusters, jobs, pools, routing, runners
-from monitor.model.verdict import Severity
+from monitor.model.verdict import Finding, Severity
 
 
 class Diagnosed(Protocol):
@@ -42,6 +42,13 @@ def main_cause(findings: Iterable[F]) -> F | None:
     """Return the cause among findings in order of rank: the first that affects jobs, or else the first."""
     causes = [finding for finding in findings if finding.code not in CHORES]
     return next((finding for finding in causes if finding.impact), causes[0] if causes else None)
+
+
+def in_order(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Return a subject's findings with the cause first, and then the others by rank."""
+    ranked = sorted(findings, key=lambda finding: (RANK[finding.code], str(finding.subject)))
+    cause = main_cause(ranked)
+    return tuple(sorted(ranked, key=lambda finding: finding is not cause))
 
 
 def cause_of_queue(findings: Iterable[F]) -> F | None:

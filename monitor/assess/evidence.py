@@ -41,7 +41,8 @@ def queued_count(view: View, member: MemberView, backlog: Backlog) -> int:
     """Return how many jobs of a backlog are queued, without the lost ones for which ARC still wants a runner."""
     queue = view.queues.get(member.name)
     listed = min(backlog.count, queue.count) if queue else 0
-    return max(backlog.count - surplus_runners(view, member), listed)
+    # These were counted by the runners' jobs, not by the missing runners.
+    return backlog.count if backlog.jobless else max(backlog.count - surplus_runners(view, member), listed)
 
 
 def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
@@ -54,7 +55,12 @@ def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
     if queue is not None and queue.count:
         quiet = f", and no job has started in {span(backlog.stalled_for)}" if stalled else ""
         facts.append(member.github_fact(queued(queue, member, view.now) + quiet))
-    if backlog.source is Path.KUBERNETES:
+    if backlog.doubted and (untaken := member.memory.untaken) is not None:
+        jobs = count(len(untaken.seen_at), "job")
+        facts.append(
+            member.cluster_fact(f"the listener counts {jobs}, and none has started in {span(backlog.stalled_for)}")
+        )
+    elif backlog.source is Path.KUBERNETES:
         age, lacking = span(backlog.waited), "a job pod" if 2 * member.held > backlog.missing else "a runner"
         text = (
             f"1 job has been waiting for {lacking} for at least {age}"
@@ -109,7 +115,7 @@ def describe(view: View, member: MemberView) -> str:
         problem = f"{pool} jobs are failing in {cluster}"
     else:
         problem = f"{pool} jobs are starting slowly in {cluster}"
-    if not backlog:
+    if not backlog or not backlog.count:
         return problem
     oldest = f", oldest {span(backlog.waited)}" if backlog.waited >= 1 else ""
     return f"{problem} ({backlog.count} queued{oldest})"
@@ -153,7 +159,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         shared_queue=member.shared_queue.created if member.shared_queue else (),
         shared_count=member.shared_queue.count if member.shared_queue else 0,
         started_since_list=len(memory.starts_since_list[1:]),  # the first is from before the list was read
-        surplus=surplus_runners(view, member) if flow.backlog else 0,
+        surplus=surplus_runners(view, member) if flow.backlog and not flow.backlog.jobless else 0,
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
         held=member.held,
@@ -164,6 +170,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         blocked=blocked_since(view, member),
         needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,
         replaced_at=memory.replaced_at,
+        untaken=len(member.memory.untaken.seen_at) if member.memory.untaken else 0,
     )
 
 

@@ -7,12 +7,13 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from monitor.assess.pipeline import installed_as, quotes_of
 from monitor.assess.rule import filled
 from monitor.assess.rules.capacity import ALL_BUSY
-from monitor.assess.rules.jobs import GAP_HINTS, UNEXPLAINED, explained
+from monitor.assess.rules.jobs import UNEXPLAINED, explained
 from monitor.assess.rules.runners import RUNNERS_OFFLINE, RUNNERS_PENDING, SLOTS_LOST
 from monitor.assess.rules.scale_sets import SCALE_SET_MISSING
+from monitor.assess.runner_diagnosis import gap_hints, runner_cause
+from monitor.assess.runner_facts import installed_as, quotes_of
 from monitor.assess.view import MemberView, View
 from monitor.model.pipeline import Inquiry, PipelineGap, Quote, Step
 from monitor.model.signal import Path
@@ -49,17 +50,18 @@ def _unreported(view: View, members: Iterable[MemberView]) -> Iterator[Finding]:
         # A limit explains queued jobs, but not runners that are stuck. They may be why the limit is reached.
         if not lasting or explained(view, member, UNEXPLAINED.code, ALL_BUSY.code):
             continue
+        why = runner_cause(member, view.pipelines[member.name])
         yield rule.finding(
             member,
-            f"{gap.text} This affects {member.pool.name} in {member.member.cluster}.",
+            f"Some {member.pool.name} runners in {member.member.cluster} can't take jobs. {why.sentence}",
             (Evidence(member.at, Path.KUBERNETES, view.pipelines[member.name].line, context=True),),
             health=Health.DEGRADED if gap.queued_at else Health.HEALTHY,
             reaction=Reaction.ALERT,
             severity=Severity.TICKET,
             since=gap.since,
-            hints=("arc-monitor explain {pool}",),
-            cause="" if rule is RUNNERS_OFFLINE else gap.cause,
-            summary=gap.text,
+            hints=(*why.hints, "arc-monitor explain {pool}"),
+            cause=why.title,
+            summary=why.sentence,
         )
 
 
@@ -74,10 +76,14 @@ def _with_context(view: View, member: MemberView, finding: Finding) -> Finding:
     if (gap := pipeline.gap) is None or not _names_no_cause(finding):
         return finding
     finding = replace(finding, counts=f"Pipeline in {member.member.cluster}: {pipeline.line}.")
-    said = " ".join((finding.sentence, *(fact.text for fact in finding.evidence)))
-    lines = [line.rstrip(".") for line in (pipeline.line, gap.sentence) if line not in said]
-    # A rule may have quoted the same message, without the reason in front of it.
-    quotes = [quote for quote in gap.quotes if quote.text.split(": ", 1)[-1].rstrip(". ") not in said]
+    # A finding that has the gap as its cause has its sentence and its first quotation already.
+    is_cause, read = finding.cause == gap.cause, [quote for quote in gap.quotes if not quote.unread]
+    messages = tuple(trouble.message for trouble in member.troubles if trouble.message)
+    quotes = [
+        quote for quote in gap.quotes if not (is_cause and quote in read[:1]) and not quote.text.endswith(messages)
+    ]
+    counted = any(fact.text == pipeline.line for fact in finding.evidence)
+    lines = [*(() if counted else (pipeline.line,)), *(() if is_cause else (gap.sentence.rstrip("."),))]
     return replace(_with_evidence(member, finding, (*lines, *quotes)), hints=_hints(member, finding, gap))
 
 
@@ -87,11 +93,10 @@ def _with_evidence(member: MemberView, finding: Finding, lines: Iterable[str | Q
 
 
 def _hints(member: MemberView, finding: Finding, gap: PipelineGap) -> tuple[str, ...]:
-    """Return a finding's hints with the commands for its gap. Those of a rule that knows the cause are enough."""
-    if gap.sentence not in finding.sentence and not any(quote.unread for quote in gap.quotes):
+    """Return a finding's hints, with the commands for its gap if that evidence could not be read."""
+    if not any(quote.unread for quote in gap.quotes):
         return finding.hints
-    commands = filled(GAP_HINTS[gap.step], member.names | ({"runner": gap.runners[0]} if gap.runners else {}))
-    return (*(command for command in commands if command not in finding.hints), *finding.hints)
+    return tuple(dict.fromkeys((*finding.hints, *filled(gap_hints(gap), member.names))))
 
 
 def inquiries(view: View) -> dict[str, frozenset[Inquiry]]:

@@ -158,6 +158,7 @@ def _forget_durations(memory: Memory, blind_until: float) -> Memory:
             name: replace(
                 one,
                 stuck=None,
+                untaken=None,
                 alive=None,
                 idle=None,
                 no_new_job=None,

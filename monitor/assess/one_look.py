@@ -7,6 +7,7 @@ from the timestamps of the objects, where they have any, and otherwise from the 
 from dataclasses import replace
 
 from monitor.assess.assess import assess, view_of
+from monitor.assess.dead_runners import unlisted_for_long
 from monitor.assess.memory import MemberMemory, Memory, Period
 from monitor.assess.runner_facts import reached_limit
 from monitor.assess.view import MemberView
@@ -20,9 +21,16 @@ def assess_once(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> tuple[Memor
     view = view_of(memory, snapshot, fleet, {}, snapshot.at)
     members = {member.name: _backdated(member) for member in view.members if member.name in view.memory.members}
     memory = replace(view.memory, members={**view.memory.members, **members})
+    pipelines = dict(memory.pipelines)
+    for member in view.members:
+        if (known := pipelines.get(member.name)) and known.unlisted and (census := member.memory.census):
+            pipelines[member.name] = replace(known, unlisted=unlisted_for_long(member, census, known.unlisted))
+    memory = replace(memory, pipelines=pipelines)
     for member in view.members:
         if member.name in members and (since := _unanswered_since(member, members[member.name])) is not None:
             memory = _dated_by_queue(memory, member, since)
+        if (listener := member.listener) is not None and listener.pod is not None and listener.pod.finalizers:
+            memory = _absent_since(memory, member, max((end.at for end in listener.pod.exits), default=snapshot.at))
     return assess(memory, snapshot, fleet, {}, snapshot.at)
 
 
@@ -50,21 +58,22 @@ def _dated_by_queue(memory: Memory, member: MemberView, since: float) -> Memory:
             memory = replace(
                 memory, groups={**memory.groups, key: replace(group, watched=_since(group.watched, since))}
             )
-    if (listener := member.listener) is not None and listener.memory.absent is not None:
-        ran_at = max((listener.listener.created_at, *(start.at for start in listener.memory.lives)))
-        dated = replace(listener.memory, absent=_since(listener.memory.absent, max(since, ran_at)))
-        cluster = memory.clusters[member.member.cluster]
-        cluster = replace(cluster, listeners={**cluster.listeners, listener.listener.name: dated})
-        memory = replace(memory, clusters={**memory.clusters, member.member.cluster: cluster})
-    return replace(memory, members={**memory.members, member.name: own})
+    return _absent_since(replace(memory, members={**memory.members, member.name: own}), member, since)
+
+
+def _absent_since(memory: Memory, member: MemberView, since: float) -> Memory:
+    """Return the memory as if a member's listener had been seen without a running pod since a time, if it has none."""
+    if (listener := member.listener) is None or listener.memory.absent is None:
+        return memory
+    ran_at = max((listener.listener.created_at, *(start.at for start in listener.memory.lives)))
+    dated = replace(listener.memory, absent=_since(listener.memory.absent, max(since, ran_at)))
+    cluster = memory.clusters[member.member.cluster]
+    cluster = replace(cluster, listeners={**cluster.listeners, listener.listener.name: dated})
+    return replace(memory, clusters={**memory.clusters, member.member.cluster: cluster})
 
 
 def _backdated(member: MemberView) -> MemberMemory:
     memory, scale_set = member.memory, member.scale_set
-    starts = [runners.busy_since for runners in member.runner_sets or () if runners.busy_since is not None]
-    # A job that still waits for its own pod has a running runner, but has not started.
-    if starts and not member.held:
-        memory = replace(memory, started_at=max(memory.started_at or 0.0, *starts))
     # Runners start in any order, so the newest ones stand for the jobs that still wait.
     queued = [runners.queued_since for runners in member.runner_sets or () if runners.queued_since is not None]
     if memory.stuck is not None and queued:

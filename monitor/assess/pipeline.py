@@ -8,24 +8,32 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 
 from monitor.assess.blocked_jobs import behind_closed_gate
+from monitor.assess.dead_runners import dead_runners, unlisted_runners
 from monitor.assess.evidence import queued_count
 from monitor.assess.memory import NO_PIPELINE, PipelineMemory
-from monitor.assess.runner_facts import busy_runners, kept_idle, reached_limit
+from monitor.assess.runner_causes import EXITING
+from monitor.assess.runner_facts import busy_runners, kept_idle, quotes_of, reached_limit
 from monitor.assess.runner_losses import offline_with_job, surplus_runners
+from monitor.assess.stall import exits_since_last_job
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import RECENT
-from monitor.model.pipeline import Pipeline, PipelineGap, Quote, RunnerCensus, Step, WaitingRunner
+from monitor.model.pipeline import (
+    NO_RUNNERS,
+    REPEATED,
+    Pipeline,
+    PipelineGap,
+    RunnerCensus,
+    Step,
+    StoppedRunner,
+    WaitingRunner,
+)
 from monitor.model.text import count, span
 
 SLOW_POD = 900.0
 """Seconds that a single pod may take while others start. An occasional slow node is normal (scenario D8)."""
 
-REPEATED = 3
-"""Times that runners must vanish before it is a pattern."""
-
 _NAMED = 3
-_NO_RUNNERS = RunnerCensus("", "")
 
 _WORDS = {
     Step.CREATED: ("ARC hasn't created the runners' pods", "had no pod"),
@@ -65,7 +73,8 @@ class _Reading:
         if jobs <= 0:
             return 0
         # The listener also counts a job that has lost its runner, until GitHub gives it up.
-        return max(0, jobs - max(len(self.census.unready_nodes), surplus_runners(self.view, self.member)))
+        interrupted = self.member.memory.runner_jobs.interrupted if self.member.memory.runner_jobs else 0
+        return max(0, jobs - max(interrupted, len(self.census.unready_nodes), surplus_runners(self.view, self.member)))
 
     @property
     def late_since(self) -> float | None:
@@ -78,20 +87,14 @@ class _Reading:
 
 def with_pipelines(view: View) -> View:
     """Return the view with the pipeline of each member, and with their memory updated."""
-    censuses = {
-        name: {(census.namespace, census.scale_set): census for census in seen.runner_census}
-        for name, cluster in view.clusters.items()
-        if (seen := cluster.observation) is not None and seen.runner_census is not None
-    }
     pipelines, memories = {}, {}
     for member in view.members:
-        own, in_cluster = member.scale_set, censuses.get(member.member.cluster)
+        own, census = member.scale_set, member.memory.census
         queued, before = _queued(view, member), view.memory.pipelines.get(member.name, NO_PIPELINE)
         if own is None or member.runner_sets is None:
             pipelines[member.name], memories[member.name] = Pipeline(queued), before
             continue
-        census = None if in_cluster is None else in_cluster.get((own.namespace, own.name), _NO_RUNNERS)
-        if not (queued or member.wanted or member.running) and (census is None or census is _NO_RUNNERS):
+        if not (queued or member.wanted or member.running) and (census is None or census is NO_RUNNERS):
             pipelines[member.name] = _empty(queued)
         else:
             pipelines[member.name], memories[member.name] = _follow(view, member, queued, census, before)
@@ -116,22 +119,29 @@ def _follow(
     if census is None:
         # ARC's own count is all there is.
         counts = Pipeline(queued, member.wanted, running=member.running + member.held, busy=busy_runners(member))
-        reading, offline = _Reading(view, member, counts, _NO_RUNNERS, (), member.at), before.offline_since
+        reading, offline = _Reading(view, member, counts, NO_RUNNERS, (), member.at), before.offline_since
+        unlisted = before.unlisted
     else:
         offline = _offline_since(member, census, before.offline_since)
-        reading = _joined(view, member, queued, census, offline)
+        reading, unlisted = (
+            _joined(view, member, queued, census, offline),
+            unlisted_runners(member, census, before.unlisted),
+        )
+        if dead := dead_runners(member, census, unlisted, view.memory.flows[member.name].stalled_at):
+            reading = _without_dead(reading, dead)
     idle_since = _idle_since(reading, before)
     # Runners that are stuck come before the listener: they are seen directly, while GitHub's queue may have ghosts.
     gap = (
         _not_started(reading, before)
         or _vanishing(reading)
+        or _broken_pods(reading)
         or _not_online(reading)
         or _not_busy(reading, idle_since)
         or _not_requested(reading)
         or _first_drop(reading)
     )
     unserved_since = (before.unserved_since or reading.at) if reading.unserved else None
-    memory = PipelineMemory(offline, idle_since, unserved_since, gap.step if gap else None)
+    memory = PipelineMemory(offline, idle_since, unserved_since, gap.step if gap else None, unlisted)
     if gap is None:
         return reading.counts, memory
     gap = replace(gap, quotes=quotes_of(member, gap.step), queued_at=_jobs_behind(reading, gap, unserved_since))
@@ -140,12 +150,22 @@ def _follow(
     return replace(reading.counts, queued=queued, gap=gap), memory
 
 
+def _without_dead(reading: _Reading, dead: tuple[StoppedRunner, ...]) -> _Reading:
+    """Return a reading in which the dead runners are named, and no longer wait for a step."""
+    names = {runner.name for runner in dead}
+    waiting = [runner for runner in reading.waiting if runner.name not in names]
+    return replace(reading, counts=replace(reading.counts, dead=dead), waiting=waiting)
+
+
 def _jobs_behind(reading: _Reading, gap: PipelineGap, unserved_since: float | None) -> tuple[float, ...]:
     """Return when the jobs were queued that wait for a runner which runs and can't take them. The flow misses those.
 
     With 3 such runners, each job starts on the runner of the third job after it. So the newest jobs are waiting.
     """
     member, jobs = reading.member, min(reading.unserved, len(reading.stuck(gap.step)))
+    # The flow has them once no runner takes a job at all.
+    if (backlog := reading.view.flows[member.name].backlog) is not None and backlog.jobless:
+        return ()
     # Without a listener, the number of jobs is out of date.
     if gap.step not in {Step.ONLINE, Step.BUSY} or not jobs or not member.expected or member.listener_down:
         return ()
@@ -227,21 +247,32 @@ def _not_started(reading: _Reading, before: PipelineMemory) -> PipelineGap | Non
 
 def _vanishing(reading: _Reading) -> PipelineGap | None:
     """Return the gap of runners that keep ending without a job, so that none of them gets old."""
-    member = reading.member
-    # Only a late job rules out that those which exited normally ran short jobs. Without a listener, no job is named.
-    certain = reading.late_since is not None and not member.listener_down
-    ends = [end for end in reading.census.vanished if end.failed or certain]
-    if len(ends) < REPEATED or reading.at - ends[-1].at >= member.learned.queue_age:
+    member, backlog = reading.member, reading.view.flows[reading.member.name].backlog
+    # Without a listener, no job is named, so a runner that exited normally may have had one.
+    ends = [end for end in reading.census.vanished if end.failed or not member.listener_down]
+    if not ends or reading.at - ends[-1].at >= member.learned.queue_age:
         return None
-    if (lasted := reading.at - ends[0].at) < member.learned.pending_after:
+    lasted = reading.at - ends[0].at
+    stalls_jobs = backlog is not None and backlog.jobless and len(exits_since_last_job(member)) > 1
+    if not stalls_jobs and (len(ends) < REPEATED or lasted < member.learned.pending_after):
         return None
     sentence = (
         f"At least {len(ends)} runner pods ended without a job in the last {span(lasted)}, such as {ends[-1].name}."
     )
     # The first one is read for evidence, and only a pod that still exists has a log.
-    alive = [runner.name for runner in reading.waiting if runner.awaits is Step.ONLINE][:1]
+    alive = [runner.name for runner in reading.waiting if runner.awaits in {Step.ONLINE, Step.BUSY}][:1]
     names = tuple(dict.fromkeys((*alive, *(end.name for end in reversed(ends)))))[:_NAMED]
-    return PipelineGap(Step.RUNNING, ends[0].at, "runners keep exiting without a job", sentence, names)
+    return PipelineGap(Step.RUNNING, ends[0].at, EXITING, sentence, names, exiting=True)
+
+
+def _broken_pods(reading: _Reading) -> PipelineGap | None:
+    """Return the gap of runners that have long been up without a job, beside a container that has failed."""
+    broken = [runner for step in (Step.ONLINE, Step.BUSY) for runner in reading.stuck(step) if runner.failure]
+    if not broken:
+        return None
+    sentence = f"In runner pod {broken[0].name}, {broken[0].failure}. The runner is up, but has taken no job."
+    names = tuple(runner.name for runner in broken[:_NAMED])
+    return PipelineGap(Step.RUNNING, broken[0].since, "a container in the runner pods has failed", sentence, names)
 
 
 def _not_online(reading: _Reading) -> PipelineGap | None:
@@ -264,6 +295,9 @@ def _not_busy(reading: _Reading, idle_since: float | None) -> PipelineGap | None
     patience = member.learned.pending_after
     # At the limit, the requested runners no longer show how many jobs are assigned.
     assigned = reading.unserved or reached_limit(member)
+    backlog = reading.view.flows[member.name].backlog
+    if idle and backlog is not None and backlog.jobless:
+        return _gap_of(reading, Step.BUSY, idle, max(idle[0].since, backlog.stalled_since))
     if idle and assigned and not member.listener_down and (late_since := reading.late_since) is not None:
         return _gap_of(reading, Step.BUSY, idle, max(idle[0].since, late_since))
     # If GitHub lists no job, its count may only be too high, which delays no job (``RunnersIdle``).
@@ -311,7 +345,8 @@ def _first_drop(reading: _Reading) -> PipelineGap | None:
     member, flow = reading.member, reading.view.flows[reading.member.name]
     if flow.stalled_for < member.learned.pending_after or not reading.unserved or member.held:
         return None
-    if reading.counts.created is None:  # then any step may be the first
+    # Without the runners, any step may be the first. And stopped ones are missing at every step, for a known reason.
+    if reading.counts.created is None or reading.census.stopped:
         return None
     for step, number in reading.counts.steps.items():
         if number is not None and number < member.wanted - (kept_idle(member) if step is Step.BUSY else 0):
@@ -332,16 +367,3 @@ def _gap_of(reading: _Reading, step: Step, stuck: Sequence[WaitingRunner], since
         else f"{len(stuck)} runners have {state} for up to {age}, such as {first}."
     )
     return PipelineGap(step, since, cause, sentence, tuple(runner.name for runner in stuck[:_NAMED]))
-
-
-def installed_as(member: MemberView) -> tuple[str, str]:
-    """Return namespace and name of a member's AutoscalingRunnerSet, or those to expect if it is gone."""
-    own = member.scale_set
-    return (own.namespace, own.name) if own else (member.member.namespace, member.member.scale_set)
-
-
-def quotes_of(member: MemberView, step: Step) -> tuple[Quote, ...]:
-    """Return what its cluster has answered to the inquiry about a step."""
-    seen, asked = member.cluster.observation, (*installed_as(member), step)
-    answers = seen.quotes if seen else ()
-    return next((answer.lines for answer in answers if (answer.namespace, answer.scale_set, answer.step) == asked), ())

@@ -241,6 +241,9 @@ def respond(view: View) -> Mapping[str, Response]:
 
 def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> Response | None:
     """Look up a member's row of the table, and apply its pool's settings."""
+    # The table is about jobs. A count that may only be too high is reported, but neither pages nor moves a gate.
+    if (backlog := view.flows[member.name].backlog) is not None and backlog.doubted:
+        return Response(Relief(reason=describe(view, member)), Severity.TICKET)
     others = [other for other in members if other is not member]
     working = [other for other in others if member.expected and _works(view, other)]
     stopped_at = view.flows[member.name].since

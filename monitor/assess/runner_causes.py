@@ -1,7 +1,8 @@
 """Describe why runners do not start. Findings, ``check`` and ``explain ADDRESS`` use the same text."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
+from monitor.model.dead_runners import DEAD_CONTAINER, DEAD_NODE, POD_GONE, POD_REJECTED, REASONS, UNKNOWN_TO_GITHUB
 from monitor.model.kubernetes import (
     CONTROLLER_SLOW,
     CREATING,
@@ -13,9 +14,12 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.losses import DEAD_CONTAINER, DEAD_NODE
+from monitor.model.pipeline import StoppedRunner
+from monitor.model.text import name_list
 
 CONTROLLER_FAILS = "the ARC controller logs an error"
+DEAD_RUNNERS = "ARC is still counting dead runners"
+EXITING = "runners keep exiting without a job"
 
 _IMAGE = "image pull failed"
 _CAUSES = {
@@ -24,9 +28,12 @@ _CAUSES = {
     PULLING: "an image pull is in progress",
     DEAD_NODE: "ARC is still counting runners on a dead node",
     DEAD_CONTAINER: "ARC is still counting runners whose container has died",
+    POD_GONE: "ARC is still counting runners whose pod is gone",
+    POD_REJECTED: "a node has rejected the runner pods",
+    UNKNOWN_TO_GITHUB: DEAD_RUNNERS,
     NO_POD: "ARC hasn't created the runners' pods",
     CONTROLLER_SLOW: "the ARC controller is slow",
-    POD_FAILED: "pods are crashing at startup",
+    POD_FAILED: EXITING,
     "TooManyPodFailures": "pods failed too many times at startup",
     "ImagePullBackOff": _IMAGE,
     "ErrImagePull": _IMAGE,
@@ -71,6 +78,20 @@ def cause(trouble: RunnerTrouble) -> str:
     if trouble.autoscaler:
         message += f". Autoscaler: {trouble.autoscaler.rstrip('. ')}"
     return f"{short_cause(trouble)} ({message})" if message else short_cause(trouble)
+
+
+def dead_sentence(dead: Sequence[StoppedRunner]) -> str:
+    """Return which runners are dead, and why the oldest is, in whole sentences."""
+    oldest, names = dead[0], name_list([runner.name for runner in dead], 3)
+    if len(dead) == 1:
+        return f"ARC still counts runner {names}, which is dead because {why_dead(oldest)}."
+    return f"ARC still counts {len(dead)} dead runners: {names}. The oldest is dead because {why_dead(oldest)}."
+
+
+def why_dead(runner: StoppedRunner) -> str:
+    """Return why a runner is dead, as a clause with the cluster's own message."""
+    message = runner.message.rstrip(". :")
+    return f"{REASONS[runner.reason]} ({message})" if message else REASONS[runner.reason]
 
 
 def controller_cause(scale_set: ScaleSet | None) -> str:

@@ -14,6 +14,7 @@ from monitor.assess.view import MemberView
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import WINDOW, JobCounts, Tally, at_limit
 from monitor.model.kubernetes import owners_of
+from monitor.model.pipeline import Quote, Step
 from monitor.model.signal import Path
 from monitor.model.text import count, span
 from monitor.model.verdict import Evidence
@@ -26,8 +27,11 @@ def busy_runners(member: MemberView) -> int | None:
     """Return how many jobs run in the member's own scale set; None if no source counts them."""
     if member.counts is not None and not member.shared:
         started: int | None = member.counts.working
+    elif member.gauges is not None and member.gauges.running is not None:
+        started = member.gauges.running
     else:
-        started = member.gauges.running if member.gauges else None
+        jobs = member.memory.runner_jobs if member.runner_sets is not None else None
+        started = jobs.busy if jobs else None
     return None if started is None else max(0, started - member.held)
 
 
@@ -219,6 +223,19 @@ def _claimed(member: MemberView) -> int:
     """
     own_group = not member.shared and member.member.gate.strategy is not GateStrategy.SCALE_SET_GROUP
     return member.running if own_group else 0
+
+
+def installed_as(member: MemberView) -> tuple[str, str]:
+    """Return namespace and name of a member's AutoscalingRunnerSet, or those to expect if it is gone."""
+    own = member.scale_set
+    return (own.namespace, own.name) if own else (member.member.namespace, member.member.scale_set)
+
+
+def quotes_of(member: MemberView, step: Step) -> tuple[Quote, ...]:
+    """Return what its cluster has answered to the inquiry about a step."""
+    seen, asked = member.cluster.observation, (*installed_as(member), step)
+    answers = seen.quotes if seen else ()
+    return next((answer.lines for answer in answers if (answer.namespace, answer.scale_set, answer.step) == asked), ())
 
 
 def ended(member: MemberView, now: float, window: float = WINDOW) -> JobCounts | None:

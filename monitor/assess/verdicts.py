@@ -14,7 +14,7 @@ What a reading does:
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from monitor.assess.response import Response
@@ -179,11 +179,16 @@ def _may_work(member: MemberView, health: Health) -> bool:
 class Judge:
     """Computes the verdicts of one cycle and the tracks behind them."""
 
-    def __init__(self, view: View, responses: Mapping[str, Response], rank: Mapping[str, int]) -> None:
+    def __init__(
+        self,
+        view: View,
+        responses: Mapping[str, Response],
+        in_order: Callable[[Iterable[Finding]], tuple[Finding, ...]],
+    ) -> None:
+        self._in_order = in_order
         self._view = view
         self._before = view.memory.tracks
         self._responses = responses
-        self._rank = rank
         self._by_pool: dict[str, Limits] = {}
         self._policies: dict[str, list[Policy]] = defaultdict(list)
         for pool in view.fleet.pools.values():
@@ -223,7 +228,7 @@ class Judge:
         track = step(self._before.get(subject), seen, at, now, limits, began)
         ordered, outranked = findings, tuple[str, ...]()
         if len(findings) > 1:
-            ordered = tuple(sorted(findings, key=lambda finding: (self._rank[finding.code], str(finding.subject))))
+            ordered = self._in_order(findings)
             outranked = tuple(dict.fromkeys(one.code for one in ordered[1:] if one.code != ordered[0].code))
         self.tracks[subject] = track
         self.verdicts[subject] = Verdict(

@@ -39,7 +39,7 @@ from monitor.explain.job_routing import is_hosted, missing_labels
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
-from monitor.model.github import GitHubObservation, Job, JobRouting, folded
+from monitor.model.github import GitHubObservation, Job, JobRouting
 from monitor.model.job_place import ClusterReading, JobPlace, JobReading, MemberRecord, RunnerTrace
 from monitor.model.kubectl import Kubectl
 from monitor.model.kubernetes import ClusterObservation
@@ -242,11 +242,7 @@ async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _
             return _Read(reason=str(error), silent=seen.signal.answer is Answer.UNREACHABLE)
         if job.status == "completed":
             return _Read(trace)
-        # Busy runners are counted only for named scale sets, and a job's labels may not include the name.
-        seen = await probe.poll(proving=frozenset(job.labels))
-        names = folded(one.scale_set_name for one in seen.scale_sets or () if not missing_labels(job, one))
-        if not names <= folded(job.labels):
-            seen = await probe.poll(proving=names)
+        seen = await probe.poll()
     if seen.scale_sets is not None or _without_arc(seen):
         return _Read(trace, seen)
     reason = next((gap.reason for gap in seen.gaps if gap.part == "scale_sets"), seen.signal.detail)

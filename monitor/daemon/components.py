@@ -67,9 +67,9 @@ class Seams:
         http = self.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file))
         return GitHubClient(access, http, clock, login)
 
-    def cluster(self, access: ClusterAccess, timing: Timing, clock: Clock, *, jobs: bool = False) -> KubernetesProbe:
-        """Return a probe for a cluster, which also watches its runner pods; with ``jobs``, its jobs too."""
-        return KubernetesProbe(access, self.kube(access, timing), clock, timing, watch_runners=True, watch_jobs=jobs)
+    def cluster(self, access: ClusterAccess, timing: Timing, clock: Clock) -> KubernetesProbe:
+        """Return a probe for a cluster, which follows the runners between its polls."""
+        return KubernetesProbe(access, self.kube(access, timing), clock, timing, watch=True)
 
 
 def _http(url: str, timeout: float, tls: TlsFiles) -> HttpClient:
@@ -166,7 +166,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     }
     clusters = {
         name: _kept(past.clusters, name, alike=old.fleet.timing == timing and old.clusters.get(name) == access)
-        or seams.cluster(access, timing, clock, jobs=True)
+        or seams.cluster(access, timing, clock)
         for name, access in settings.clusters.items()
     }
     webhooks = {
@@ -192,7 +192,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
         or EndedJobs(access.url, clients[name], clock)
         for name, access in readable.items()
     }
-    jobs = JobSources({name: probe.jobs for name, probe in clusters.items() if probe.jobs}, ended_jobs, webhooks)
+    jobs = JobSources({name: probe.jobs for name, probe in clusters.items()}, ended_jobs, webhooks)
     return Probes(clients, clusters, github, webhooks, page, jobs)
 
 

@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 import structlog
 
 from monitor import __version__
-from monitor.act.plan import proving
 from monitor.act.pool_usage import PoolUsage
 from monitor.act.reconciler import Reconciler
 from monitor.assess import Memory, assess
@@ -142,15 +141,6 @@ class Cycle:
     def still_working(self) -> frozenset[str]:
         """Return the runners on lost nodes whose job GitHub has not ended, so that no other job waits in its place."""
         return self._lost_jobs.still_working() if self._lost_jobs else frozenset()
-
-    def proving(self, cluster: str) -> frozenset[str]:
-        """Return the scale sets of a cluster for which its probe must look for started jobs.
-
-        These are scale sets whose switch waits for such a job, and those where only a started job distinguishes a full
-        cluster from a broken one.
-        """
-        unclear = self._memory.unclear.get(cluster, frozenset())
-        return proving(self._situation.intents, self._fleet, cluster) | unclear
 
     @property
     def labels(self) -> FurtherLabels:

@@ -21,6 +21,7 @@ from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import Need, Needs
+from monitor.model.kubernetes import GitHubRunners
 from monitor.model.member_name import member_name
 from monitor.model.ports import Clock, Lease, Store
 from monitor.model.settings import Settings
@@ -206,9 +207,9 @@ class Daemon:
         probes = self._components.probes
         if kind == "cluster" and (cluster := probes.clusters.get(name)):
             memory = self._cycle.memory
-            doubted, working = memory.doubted.get(name, frozenset()), self._cycle.still_working
+            at_github = GitHubRunners(self._cycle.still_working, memory.forgotten.get(name, frozenset()))
             inquiries = memory.inquiries.get(name, frozenset())
-            seen = await cluster.poll(suspects(memory, name), self._cycle.proving(name), doubted, working, inquiries)
+            seen = await cluster.poll(suspects(memory, name), at_github, inquiries)
             if self._components.probes.clusters.get(name) is cluster:  # else it was replaced
                 self.board.put_cluster(seen, late=late)
         elif kind == "github" and (connection := probes.github.get(name)):

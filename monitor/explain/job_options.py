@@ -7,14 +7,16 @@ from enum import Enum, auto
 from monitor.assess.diagnosis import cause_of_queue
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
-from monitor.assess.rule import DELETE_DEAD, REMOVE_IDLE, delete_dead, filled
+from monitor.assess.rule import REMOVE_IDLE, filled
 from monitor.assess.rules.capacity import ALL_BUSY
-from monitor.assess.rules.jobs import GAP_HINTS, UNEXPLAINED
+from monitor.assess.rules.jobs import UNEXPLAINED
 from monitor.assess.rules.listener_exits import LISTENER_CRASH_LOOP
 from monitor.assess.rules.runners import RUNNERS_OFFLINE, RUNNERS_PENDING, SLOTS_LOST
-from monitor.assess.runner_causes import cause, controller_cause, main_trouble, short_cause
+from monitor.assess.runner_causes import cause, controller_cause, dead_sentence, main_trouble, short_cause
+from monitor.assess.runner_diagnosis import dead_hints, gap_hints, trouble_hints
 from monitor.assess.stranding import Alternative, Holding
 from monitor.explain.job_routing import Refusal, refusal
+from monitor.model.dead_runners import DEAD_NODE, FAILED, REASONS
 from monitor.model.fleet import DELAYS, Fleet, Member, Thresholds
 from monitor.model.flow import Demand, at_limit
 from monitor.model.github import Job, folded
@@ -23,14 +25,12 @@ from monitor.model.kubernetes import (
     CONTROLLER_SLOW,
     CREATING,
     NO_POD,
-    POD_FAILED,
     PULLING,
     SCALING_UP,
     ClusterObservation,
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.losses import DEAD_RUNNER
 from monitor.model.pipeline import UNKNOWN_PIPELINE, Step
 from monitor.model.text import count, is_command, quoted
 from monitor.model.verdict import Assessment, Health
@@ -122,10 +122,12 @@ def _diagnosed(prospect: Prospect) -> Prospect:
     """Return a prospect with the cause that the rules name. Its own is from the counts, before any rule applies."""
     fault, gap = prospect.installed.fault, prospect.installed.pipeline.gap
     condition = prospect.condition if prospect.condition in {Condition.SHORT, Condition.FAILED} else Condition.IMPAIRED
+    if _is_behind_dead_runners(prospect):
+        return prospect
     if gap is not None and (fault is None or fault.code in ABOUT_GAP):
         # The pods' or the controller's own reason says more. And the jobs that get no runner requested may be others.
         has_reason = prospect.trouble or (prospect.condition is Condition.FAILED and not (fault and fault.stops))
-        if has_reason or (gap.step is Step.REQUESTED and condition is Condition.IMPAIRED):
+        if (has_reason and not gap.exiting) or (gap.step is Step.REQUESTED and condition is Condition.IMPAIRED):
             return prospect
         # Anyone may ask the daemon for the cause, so it has none of the gap's quotations.
         return replace(prospect, condition=condition, cause=gap.sentence.rstrip("."))
@@ -143,6 +145,20 @@ def _diagnosed(prospect: Prospect) -> Prospect:
     return replace(prospect, condition=condition, cause=fault.sentence.rstrip("."))
 
 
+def _is_behind_dead_runners(prospect: Prospect) -> bool:
+    """Return whether a scale set has dead runners, and neither its other runners nor a finding show another cause."""
+    fault, pipeline = prospect.installed.fault, prospect.installed.pipeline
+    other_cause = prospect.trouble or pipeline.gap or (fault is not None and fault.code not in ABOUT_GAP)
+    return _dead_runners_delay_jobs(prospect.installed) and not other_cause
+
+
+def _dead_runners_delay_jobs(installed: InstalledScaleSet) -> bool:
+    """Return whether more runners are dead than warm ones make up for. At the limit, a few of them matter little."""
+    dead, wanted = len(installed.pipeline.dead), installed.wanted or 0
+    full = at_limit(wanted, installed.scale_set.max_runners) and 2 * dead < wanted
+    return dead > installed.scale_set.min_runners and not full
+
+
 def _prospect(
     installed: InstalledScaleSet, refused: Refusal | None, active_at: float, limits: Thresholds, now: float
 ) -> Prospect:
@@ -152,12 +168,15 @@ def _prospect(
         return Prospect(installed, refused, condition, text, trouble)
 
     limit = installed.scale_set.max_runners
-    stuck = main_trouble(trouble for trouble in installed.troubles if not is_temporary(trouble, limits, now))
+    dead = installed.pipeline.dead
+    lasting = (trouble for trouble in installed.troubles if not is_temporary(trouble, limits, now))
+    stuck = main_trouble(one for one in lasting if not (dead and (one.phase == FAILED or one.reason in REASONS)))
     if failure := _failure(installed, stuck):
         return result(Condition.FAILED, failure, stuck if installed.listens is not False else None)
-    if stuck:
+    if stuck or _dead_runners_delay_jobs(installed):
         starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
-        return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
+        why = cause(stuck) if stuck else dead_sentence(dead).rstrip(".")
+        return result(Condition.SHORT if starts_jobs else Condition.FAILED, why, stuck)
     if error := controller_cause(installed.scale_set):
         return result(Condition.FAILED, error)
     if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
@@ -272,8 +291,9 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     """Return what the platform team should do about a scale set that does not start the job."""
     installed, trouble = prospect.installed, prospect.trouble
     scale_set, team = installed.scale_set, "Ask the platform team to investigate with:"
-    home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
     steps = installed.fault.remedy if installed.fault else ()
+    if _is_behind_dead_runners(prospect):
+        return "Notify the platform team.", *_commands(installed, dead_hints(installed.pipeline.dead))
     if trouble is None and (installed.fault is None or installed.fault.code in ABOUT_GAP):
         unrequested = listener_log(installed) if prospect.condition is Condition.READY and steps else ()
         steps = _gap_commands(installed) or unrequested or steps
@@ -293,20 +313,23 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
         return controller_log(installed, team)
     if trouble is None:
         return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
-    if trouble.reason in DEAD_RUNNER:
-        return f"Notify the platform team. {DELETE_DEAD[trouble.reason]}", f"{home} {delete_dead(trouble)}"
-    if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
-        return team, f"{home} describe pod {quoted(trouble.examples[0])}"
-    return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
+    hints = _commands(installed, trouble_hints(trouble))
+    return ("Notify the platform team.", *hints) if trouble.reason == DEAD_NODE else (team, *filter(is_command, hints))
 
 
 def _gap_commands(installed: InstalledScaleSet) -> tuple[str, ...]:
     """Return how to inspect the runners of a scale set's gap; nothing if they have no pod."""
     if (gap := installed.pipeline.gap) is None or not gap.runners or gap.step is Step.CREATED:
         return ()
-    names = {"namespace": installed.scale_set.namespace, "runner": gap.runners[0], "runner_set": installed.runner_set}
-    hints = filled([hint.replace(" --context {context}", "") for hint in GAP_HINTS[gap.step]], names)
-    return tuple(hint.replace("kubectl", installed.kubectl) for hint in hints)
+    return _commands(installed, gap_hints(gap))
+
+
+def _commands(installed: InstalledScaleSet, hints: Iterable[str]) -> tuple[str, ...]:
+    """Return hints about a scale set's runners, with the options that reach its cluster."""
+    scale_set = installed.scale_set
+    names = {"namespace": scale_set.namespace, "scale_set": scale_set.name, "runner_set": installed.runner_set}
+    complete = filled([hint.replace(" --context {context}", "") for hint in hints], names)
+    return tuple(hint.replace("kubectl", installed.kubectl, 1) if is_command(hint) else hint for hint in complete)
 
 
 def listener_log(installed: InstalledScaleSet) -> tuple[str, ...]:

@@ -281,6 +281,9 @@ class Backlog:
         missing: those of them for which the cluster wants a runner. Only these are certainly not another member's.
         missing_since: since when none of these runners has started or made progress.
         arrived_at: by when their jobs had arrived, oldest first, as far as the runners' ages show that.
+        jobless: runners come up for them, but take no job.
+        doubted: those runners only stay idle, so the listener's count of jobs may just be too high. ``count`` then has
+            only the jobs that have arrived during the stall, and may be 0.
     """
 
     source: Path
@@ -293,6 +296,8 @@ class Backlog:
     missing: int = 0
     missing_since: float = 0.0
     arrived_at: tuple[float, ...] = ()
+    jobless: bool = False
+    doubted: bool = False
 
 
 def at_limit(wanted: int, limit: int | None) -> bool:
@@ -368,6 +373,7 @@ class Flow:
         blocked: when each unassigned job that only this member can take was queued, oldest first.
         needed: whether a job of the last day could go to this member, and not to every other one of its pool.
         replaced_at: when newer jobs took over the runners that were starting for cancelled ones.
+        untaken: jobs for which its listener requests runners, and which no runner has taken yet, however briefly.
     """
 
     state: FlowState
@@ -408,6 +414,7 @@ class Flow:
     needed: bool = False
     replaced_at: float = 0.0
     worked_at: float = 0.0
+    untaken: int = 0
 
     def ledger(self, now: float) -> Ledger:
         """Return the state to store for a later process, with GitHub's listed jobs unless webhooks count the jobs."""
@@ -505,10 +512,14 @@ class StartTimes:
         object.__setattr__(self, "usual", median_low(entries) if len(entries) >= USUAL_FROM else None)
         object.__setattr__(self, "longest", _percentile(entries) if len(entries) >= SLOWEST_FROM else None)
 
-    def add(self, took: float, at: float) -> "StartTimes":
-        """Return the times with one more start, which took ``took`` seconds and ended at ``at``."""
+    def add(self, took: float, at: float, *, doubted: bool = False) -> "StartTimes":
+        """Return the times with one more start, which took ``took`` seconds and ended at ``at``.
+
+        A ``doubted`` one may have ended an outage. It changes no threshold until it has recurred on other days or at
+        other times of the day, and so has become the median.
+        """
         quarter, seconds = int(at // QUARTER), _rounded(took)
-        quickest = min(seconds, self.quickest or min(self.slowest, default=seconds))
+        quickest = self.quickest if doubted else min(seconds, self.quickest or min(self.slowest, default=seconds))
         if quarter != self.quarter:
             return StartTimes(quarter, (*self.slowest[1 - KEPT :], seconds), quickest)
         if seconds <= self.slowest[-1] and quickest == self.quickest:

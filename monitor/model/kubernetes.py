@@ -142,6 +142,7 @@ class ListenerPod:
         has_session: whether its log, if read, shows that it has its session at GitHub.
         node_lost: whether its node has lost contact with the cluster, so that all other fields may be outdated.
         node: name of that node; empty before the pod is scheduled.
+        finalizers: the first few that hold up its deletion; empty unless it is ``deleting``.
     """
 
     name: str
@@ -164,6 +165,7 @@ class ListenerPod:
     node_lost: bool = False
     has_session: bool = False
     node: str = ""
+    finalizers: tuple[str, ...] = ()
 
     @property
     def runs(self) -> bool:
@@ -247,16 +249,15 @@ class RunnerSet:
     Attributes:
         desired: replicas requested by the listener (``spec.replicas``).
         phase: ``Running`` or ``Outdated``; empty up to ARC 0.13.1.
-        counted: whether the four counts are known; always true in an observation.
+        counted: whether the four counts are known; always true in an observation. They are ARC's own only if the
+            runners can't be read.
         deleting: it is being deleted, after a changed template for instance, and exists until its last job has ended.
         queued_since: when the oldest job without a running runner arrived, as of ``counted_at``; None unless runners
-            have been missing for a while and were read one by one.
+            are missing and their records show that.
         queued_after: seconds after ``queued_since`` at which the newest of these jobs arrived, oldest first.
         held: runners with a job whose own pod has not started (kubernetes container mode). They count as ``pending``.
         job_started_at: while some are held, when the steps of a job last began. Taking a job is no start then.
         held_since: when the pod of each held job was created.
-        busy_since: when the newest of the runners that have a job started. Read only if runners are missing at the
-            first poll, which has no earlier count to show that jobs start; None if unknown or none has a job.
     """
 
     name: str
@@ -275,7 +276,6 @@ class RunnerSet:
     held: int = 0
     job_started_at: float | None = None
     held_since: tuple[float, ...] = ()
-    busy_since: float | None = None
     queued_after: tuple[float, ...] = ()
 
 
@@ -342,9 +342,11 @@ class RunnerJobs:
 
     Attributes:
         scale_set: name of its AutoscalingRunnerSet.
-        busy: number of runners with a job.
+        busy: number of runners that are running a job.
         started_at: earliest possible start of the newest job; None if no start was seen.
         runner: the EphemeralRunner of that job; empty if there is none.
+        interrupted: jobs whose runner has stopped, and which GitHub and the listener may still count.
+        complete: whether runners are watched, so that every start is seen. Lists miss short jobs.
     """
 
     namespace: str
@@ -352,6 +354,24 @@ class RunnerJobs:
     busy: int
     started_at: float | None = None
     runner: str = ""
+    interrupted: int = 0
+    complete: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class GitHubRunners:
+    """What GitHub says of single runners of a cluster, by their names. It completes their records.
+
+    Attributes:
+        working: those on lost nodes whose job is still running.
+        forgotten: those that it has no longer listed for minutes, so that they can neither have a job nor get one.
+    """
+
+    working: frozenset[str] = frozenset()
+    forgotten: frozenset[str] = frozenset()
+
+
+NOTHING_REPORTED = GitHubRunners()
 
 
 @dataclass(frozen=True, slots=True)
@@ -418,7 +438,7 @@ class ClusterObservation:
         at: when the poll ended, by the monitor's steady clock.
         signal: whether and how the API server responded.
         runner_troubles: why runners do not run; None if there was no sign of that, or it could not be read.
-        runner_jobs: jobs of scale sets where a job start is expected; None if there are none or they could not be read.
+        runner_jobs: of the scale sets that have, want or had runners; None if the runners could not be read.
         listener_gauges: None if listener metrics are off.
         gaps: the parts that could not be read.
         credential: validity of our credential; None if it renews itself or has no expiry time.

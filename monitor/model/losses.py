@@ -7,17 +7,6 @@ from enum import StrEnum
 KEPT_FOR = 6 * 3600.0
 """Seconds for which a loss is kept."""
 
-DEAD_NODE = "NodeLost"
-"""Reason of a runner on a node that stopped responding so long ago that GitHub has ended its job.
-
-ARC counts it as running until its pod is gone, so the next job gets no runner.
-"""
-
-DEAD_CONTAINER = "RunnerExited"
-"""The same for a runner whose container has died during a job, while its pod stays Running (ARC#4155)."""
-
-DEAD_RUNNER = frozenset({DEAD_NODE, DEAD_CONTAINER})
-
 
 class LossCause(StrEnum):
     """Why a job lost its runner. The values are part of the API, and counts are stored in this order."""

@@ -29,12 +29,49 @@ class WaitingRunner:
         awaits: its next step. That is ONLINE for all that run, because a cluster can't see who is connected.
         since: when it completed the step before.
         id: at GitHub; 0 until it is registered.
+        failure: how another container of its pod has failed while the runner runs; empty if none has.
     """
 
     name: str
     awaits: Step
     since: float
     id: int = 0
+    failure: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class BusyRunner:
+    """A runner that is running a job, as far as its cluster can see. Its pod has the same name.
+
+    Attributes:
+        id: at GitHub.
+        since: when it was created.
+        repository: full name of the job's repository; ``workflow`` is the file's name, and ``job`` the display name.
+    """
+
+    name: str
+    id: int
+    since: float
+    repository: str = ""
+    workflow: str = ""
+    job: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class StoppedRunner:
+    """A runner that ARC counts, and that can't take or finish a job as it is.
+
+    Attributes:
+        id: at GitHub; 0 if it was never registered.
+        since: when it stopped, as far as that is known.
+        reason: one of ``dead_runners.REASONS``, with the cluster's ``message`` if there is one.
+    """
+
+    name: str
+    id: int
+    since: float
+    reason: str
+    message: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +94,8 @@ class RunnerCensus:
         unready_nodes: the node of each runner whose node is not ready.
         newest: when the last runners were created, also those that have ended; one for each that runs without a job.
         age: seconds since the runners were listed; 0 while they are watched.
+        working: those that run a job.
+        stopped: those that can't go on, oldest first; up to ``MOST_WAITING``.
     """
 
     namespace: str
@@ -70,9 +109,16 @@ class RunnerCensus:
     unready_nodes: tuple[str, ...] = ()
     newest: tuple[float, ...] = ()
     age: float = 0.0
+    working: tuple[BusyRunner, ...] = ()
+    stopped: tuple[StoppedRunner, ...] = ()
 
+
+NO_RUNNERS: Final = RunnerCensus("", "")
 
 MOST_WAITING: Final = 500
+
+REPEATED: Final = 3
+"""Times that runners must vanish before it is a pattern."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -94,11 +140,15 @@ class Inquiry:
 
 @dataclass(frozen=True, slots=True)
 class Quote:
-    """One redacted line from a cluster, and where it is from. If ``unread``, the text is why that failed."""
+    """One redacted line from a cluster, and where it is from. If ``unread``, the text is why that failed.
+
+    ``error`` is whether it is from a runner's log, and shows that the runner can't work.
+    """
 
     source: str
     text: str
     unread: bool = False
+    error: bool = False
 
     def __str__(self) -> str:
         return f"couldn't read the {self.source}: {self.text}" if self.unread else f"{self.source}: {self.text}"
@@ -123,6 +173,7 @@ class PipelineGap:
         cause: a few words for a title; ``sentence`` has the numbers.
         runners: names of the first few that are stuck there.
         queued_at: when the jobs were queued that wait although a runner is running for them, oldest first.
+        exiting: whether its runners keep ending without a job, so that those that are named may be gone.
     """
 
     step: Step
@@ -132,6 +183,7 @@ class PipelineGap:
     runners: tuple[str, ...] = ()
     quotes: tuple[Quote, ...] = ()
     queued_at: tuple[float, ...] = ()
+    exiting: bool = False
 
     @property
     def text(self) -> str:
@@ -147,7 +199,8 @@ class PipelineGap:
 class Pipeline:
     """The queued jobs of a scale set, and how many runners have completed each ``Step``; None where that is unknown.
 
-    ``unready_nodes`` is as in ``RunnerCensus``.
+    ``unready_nodes`` is as in ``RunnerCensus``. ``dead`` are the runners that will never take or finish a job, oldest
+    first.
     """
 
     queued: int | None = None
@@ -159,6 +212,7 @@ class Pipeline:
     busy: int | None = None
     gap: PipelineGap | None = None
     unready_nodes: tuple[str, ...] = ()
+    dead: tuple[StoppedRunner, ...] = ()
 
     @property
     def steps(self) -> dict[Step, int | None]:

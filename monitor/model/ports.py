@@ -16,7 +16,7 @@ from monitor.model.github import (
 )
 from monitor.model.job_log import EndedJob, JobReport, LogGap, StartedRows
 from monitor.model.job_place import RunnerTrace
-from monitor.model.kubernetes import ClusterObservation
+from monitor.model.kubernetes import NOTHING_REPORTED, ClusterObservation, GitHubRunners
 from monitor.model.pipeline import Inquiry
 from monitor.model.request import Request
 from monitor.model.runner_versions import RunnerVersions
@@ -52,18 +52,14 @@ class ClusterProbe(Protocol):
     async def poll(
         self,
         suspects: frozenset[str] = frozenset(),
-        proving: frozenset[str] = frozenset(),
-        doubted: frozenset[str] = frozenset(),
-        working: frozenset[str] = frozenset(),
+        github: GitHubRunners = NOTHING_REPORTED,
         inquiries: frozenset[Inquiry] = frozenset(),
     ) -> ClusterObservation:
         """Poll once.
 
         Args:
             suspects: names of the listeners whose log should be read.
-            proving: names at GitHub of the scale sets whose job starts should be detected.
-            doubted: names at GitHub of the scale sets whose runners should be counted one by one.
-            working: names of the runners on lost nodes whose job GitHub still shows as running.
+            github: what GitHub says of single runners.
             inquiries: the gaps in the runner pipeline whose evidence should be read.
         """
 

@@ -251,6 +251,7 @@ class Cause:
         seen_at: when its finding was last seen; None in records of older versions.
         detail: which of its rule's causes it is, such as a failed image pull; empty if the rule names none.
         counts: as in its ``Finding``.
+        doubted: its jobs may not exist, because they are only a count that can be too high.
     """
 
     code: str = ""
@@ -260,6 +261,16 @@ class Cause:
     seen_at: float | None = None
     detail: str = ""
     counts: str = ""
+    doubted: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class PoolCause:
+    """One of several causes of an incident, with the pools that it hits and the next step for them."""
+
+    pools: tuple[str, ...]
+    sentence: str
+    step: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -284,6 +295,7 @@ class JobIncident:
         page_ended: whether its jobs have run again since then, and have not needed a person again.
         paged_for: the name of the paging table's row that caused that page; empty in records of older versions.
         needed_since: since when a row has applied, while that is too short for a page.
+        pool_causes: all causes while its pools have different ones, the one in ``cause`` first; else empty.
     """
 
     id: str
@@ -307,6 +319,7 @@ class JobIncident:
     page_ended: bool = False
     paged_for: str = ""
     needed_since: float | None = None
+    pool_causes: tuple[PoolCause, ...] = ()
 
     @property
     def resolved(self) -> bool:

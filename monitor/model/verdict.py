@@ -142,6 +142,7 @@ class Finding:
         summary: ``sentence`` without the pool and its numbers, for an incident, which counts the jobs of all its pools
             itself; empty if ``sentence`` counts no jobs.
         counts: a sentence with the counts of its scale set's runner pipeline; empty unless that has a gap.
+        variant: differs between findings with the same ``cause`` if the cluster's own messages differ; else 0.
         warning: what makes the problem worse although it looks like a fix; shown before the hints.
         conflict: the listeners that compete for the subject's session. They may be in other clusters than the subject.
     """
@@ -162,6 +163,7 @@ class Finding:
     cause: str = ""
     summary: str = ""
     counts: str = ""
+    variant: int = 0
     warning: str = ""
     conflict: SessionConflict | None = None
 
@@ -204,7 +206,7 @@ class Verdict:
         seen: the health according to the newest reading alone.
         seen_since: when the run of such readings began.
         readings: number of distinct readings in that run.
-        findings: the most relevant first; the first one is the chosen one.
+        findings: the cause first, as ``diagnosis.main_cause`` chooses it, then the others by rank.
         outranked: codes of the findings that the chosen one outranks.
         signals: the newest signal on each path.
         unknown: names of the missing inputs.

@@ -12,7 +12,7 @@ from monitor.model.status import Status
 from monitor.model.text import count, inline, one_line
 from monitor.notify.alert import Alert, AlertUpdate, summary_of
 from monitor.records.incidents.paging import why_paged
-from monitor.records.incidents.text import cause_sentence, impact_sentence, incident_title, response_sentence
+from monitor.records.incidents.text import cause_lines, impact_sentence, incident_title, response_sentence
 
 
 def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
@@ -42,7 +42,7 @@ def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
     impact = incident.impact
     # The cause is worded as the present state. Once it is gone, its title in the lead is enough.
     is_present = (incident.jobs_wait or incident.mitigated) and not update.over
-    cause = cause_sentence(incident) if is_present else ""
+    causes = cause_lines(incident) if is_present else []
     # The counts are those of one scale set, and out of date once the cause is no longer seen.
     current = is_present and len(incident.pools) == 1 and incident.cause.seen_at == incident.updated_at
     counts = incident.cause.counts if current else ""
@@ -51,7 +51,7 @@ def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
         sentences.append(f"The queue includes {count(impact.stranded, 'stranded job')}.")
     sentences.append(response_sentence(incident))
     why = why_paged(incident) if incident.is_paging else ""
-    return [line for line in (inline(cause), inline(counts), inline(" ".join(sentences)), why) if line]
+    return [line for line in (*map(inline, causes), inline(counts), inline(" ".join(sentences)), why) if line]
 
 
 def next_step(alert: Alert, incident: JobIncident | None) -> str:

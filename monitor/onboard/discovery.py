@@ -87,9 +87,7 @@ async def discover(
     timing = Timing()
     accesses = [ClusterAccess(name, wanted.kubeconfig, one) for one, name in short_names(wanted.contexts).items()]
     transports = {access.name: seams.kube(access, timing) for access in accesses}
-    probes = {
-        one.name: KubernetesProbe(one, transports[one.name], clock, timing, watch_runners=True) for one in accesses
-    }
+    probes = {one.name: KubernetesProbe(one, transports[one.name], clock, timing, watch=True) for one in accesses}
     waiting = {access.name for access in accesses}
     slots = asyncio.Semaphore(AT_ONCE)
 

@@ -9,12 +9,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from math import inf
 
-from monitor.assess.memory import Memory, suspects
+from monitor.assess.memory import NO_MEMBER, Memory, suspects
 from monitor.assess.one_look import assess_once
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet, Thresholds
 from monitor.model.github import GitHubObservation
-from monitor.model.kubernetes import ClusterObservation, ExitCause
+from monitor.model.kubernetes import ClusterObservation, ExitCause, GitHubRunners
 from monitor.model.ports import Clock
 from monitor.model.verdict import Assessment
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -51,8 +51,10 @@ async def diagnose(
         snapshot = Snapshot(clock.now(), ObserverObservation(began, None), dict(newest), github)
         memory, assessment = assess_once(memory, snapshot, patient)
         again = _with_unsettled_listener(memory, fleet.thresholds) if clock.now() - began < LISTEN_FOR else set()
+        # GitHub drops a runner when its job ends, some seconds before the runner exits. One that stays is dead.
+        again |= memory.forgotten.keys() if clock.now() - began < LISTEN_FOR else set()
         if not followed_up:
-            again |= {*memory.suspects, *memory.unclear, *memory.doubted}
+            again |= memory.suspects.keys() | _with_jobless_runners(memory, fleet)
         # A gap may show only after the first follow-up.
         again |= memory.inquiries.keys() - inquired
         inquired |= memory.inquiries.keys()
@@ -67,10 +69,13 @@ async def diagnose(
 
 
 async def _poll(probe: KubernetesProbe, cluster: str, memory: Memory) -> ClusterObservation:
-    unclear, doubted = (asked.get(cluster, frozenset()) for asked in (memory.unclear, memory.doubted))
-    return await probe.poll(
-        suspects(memory, cluster), unclear, doubted, inquiries=memory.inquiries.get(cluster, frozenset())
-    )
+    at_github = GitHubRunners(forgotten=memory.forgotten.get(cluster, frozenset()))
+    return await probe.poll(suspects(memory, cluster), at_github, memory.inquiries.get(cluster, frozenset()))
+
+
+def _with_jobless_runners(memory: Memory, fleet: Fleet) -> set[str]:
+    """Return the clusters in which jobs have not been taken. The API server's history shows whether runners exit."""
+    return {member.cluster for member in fleet.members if memory.members.get(member.name, NO_MEMBER).untaken}
 
 
 def _with_unsettled_listener(memory: Memory, thresholds: Thresholds) -> set[str]:

@@ -308,7 +308,9 @@ def _cluster_at(seen: ClusterObservation, at: float, stuck: _Stuck) -> ClusterOb
     )
     # Single runners are not simulated. One that was just starting in the last frame would soon look stuck.
     signal = replace(seen.signal, at=at)
-    return replace(seen, at=at, signal=signal, listener_pods=pods, runner_sets=sets, runner_census=None)
+    return replace(
+        seen, at=at, signal=signal, listener_pods=pods, runner_sets=sets, runner_jobs=None, runner_census=None
+    )
 
 
 def _started(one: RunnerSet) -> RunnerSet:

@@ -3,10 +3,12 @@
 from collections.abc import Iterator, Sequence
 from urllib.parse import urlsplit
 
-from monitor.assess.rule import Rule, for_runners
+from monitor.assess.rule import Rule
+from monitor.assess.runner_diagnosis import trouble_hints
 from monitor.assess.runner_losses import losses_of
 from monitor.assess.view import MemberView, View
-from monitor.model.losses import DEAD_RUNNER, LossCause, RunnerLoss, by_cause, causes_text, confirmed, count_losses
+from monitor.model.dead_runners import DEAD_CONTAINER, DEAD_NODE
+from monitor.model.losses import LossCause, RunnerLoss, by_cause, causes_text, confirmed, count_losses
 from monitor.model.text import HOUR, count, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity
 
@@ -66,19 +68,19 @@ def loss_evidence(member: MemberView, losses: Sequence[RunnerLoss]) -> tuple[Evi
     dead = (
         member.cluster_fact(f"ARC still counts {count(trouble.count, 'dead runner')}: {trouble.message}")
         for trouble in member.troubles
-        if trouble.reason in DEAD_RUNNER
+        if trouble.reason in {DEAD_NODE, DEAD_CONTAINER}
     )
     return (*jobs, *dead)
 
 
 def loss_hints(member: MemberView, losses: Sequence[RunnerLoss]) -> tuple[str, ...]:
     """Return what to do about some losses. Dead runners come first, because they will hold up the next jobs."""
-    dead = [trouble for trouble in member.troubles if trouble.reason in DEAD_RUNNER]
+    dead = [trouble for trouble in member.troubles if trouble.reason == DEAD_NODE]
     causes = _causes(losses)
     # The remedy for lost nodes already says that, and a job that exceeds its own limits is never re-run.
     rerun = LossCause.NODE_GONE not in causes and any(cause.taken_away for cause in causes)
     return (
-        *(for_runners(dead) if dead else ()),
+        *(trouble_hints(dead[0]) if dead else ()),
         *(REMEDIES[cause] for cause in causes),
         *([_RERUN] if rerun else []),
         _EVENTS,

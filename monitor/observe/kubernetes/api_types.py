@@ -48,6 +48,7 @@ class Metadata(Wire, frozen=True):
     labels: dict[str, str] | None = None
     annotations: dict[str, str] | None = None
     owner_references: list[OwnerReference] | None = None
+    finalizers: list[str] | None = None
 
     def label(self, name: str) -> str:
         """Return the label's value; empty if it is not set."""
@@ -318,6 +319,7 @@ class PodStatus(Wire, frozen=True):
 
     phase: str | None = None
     reason: str | None = None
+    message: str | None = None
     conditions: list[Condition] | None = None
     container_statuses: list[ContainerStatus] | None = None
     init_container_statuses: list[ContainerStatus] | None = None

@@ -24,9 +24,10 @@ from monitor.model.kubernetes import (
     owners_of,
 )
 from monitor.observe.kubernetes import api_types, decode, list_reader
+from monitor.observe.kubernetes.ephemeral_runners import Key, owner_key
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.log_excerpt import quotable
-from monitor.observe.kubernetes.runners import SHORT, Key, owner_key
+from monitor.observe.kubernetes.runner_state import SHORT
 from monitor.observe.kubernetes.transport import MEBIBYTE
 
 EVERY = 60.0

@@ -312,6 +312,9 @@ def _pod(source: api_types.Pod, now: float) -> ListenerPod:
         exits=_exits(container, metadata.uid, now),
         node_lost=state.running is not None and node_lost(status),
         node=same((source.spec.node_name if source.spec else None) or ""),
+        finalizers=tuple(clean(name, 80) for name in (metadata.finalizers or ())[:3])
+        if metadata.deletion_timestamp
+        else (),
     )
 
 

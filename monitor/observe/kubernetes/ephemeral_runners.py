@@ -1,4 +1,4 @@
-"""Decode an EphemeralRunner for the job log: which job it has, since when, and whether ARC is done with it.
+"""Decode an EphemeralRunner: which job it has, since when, and what ARC reports of its pods.
 
 The listener writes the job's identity in one patch when the job has started. The status has no times, but the API
 server records that of the patch in ``managedFields``.
@@ -14,6 +14,14 @@ from monitor.model.job_log import NAME_LENGTH
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import Wire, epoch
 from monitor.system.log import clean, clean_name
+
+Key = tuple[str, str]
+"""The namespace and the name of an object."""
+
+PAGE = 250
+"""Runners per page of a list. With 8 KB per EphemeralRunner, a page has 2 MB."""
+
+MOST_PAGES = 40
 
 _FOLDER = "/.github/workflows/"
 
@@ -46,7 +54,10 @@ class EphemeralRunner(NamedTuple):
         deleted_at: when its deletion began. After an ordinary job that is the only sign of the end.
         done: whether its phase is a final one.
         id: at GitHub; 0 until it is registered.
-        pod_failed: whether ARC has had to replace a pod of it.
+        runner_set: name of its EphemeralRunnerSet.
+        phase: up to ARC 0.14.2 the last phase of its pod. Since 0.15.0 an idle runner stays ``Pending`` (ARC#4646).
+        ready: whether its pod was ready when ARC last looked; ``reason`` and ``message`` are from its status too.
+        failures: how many of its pods ARC has had to replace, the last at ``failed_at`` (recorded since ARC 0.12.0).
         has_job: whether it was given a job; ``run`` to ``started_at`` describe that job.
     """
 
@@ -63,11 +74,18 @@ class EphemeralRunner(NamedTuple):
     job_name: str = ""
     started_at: float | None = None
     id: int = 0
-    pod_failed: bool = False
+    runner_set: str = ""
+    phase: str = ""
+    ready: bool = False
+    reason: str = ""
+    message: str = ""
+    failures: int = 0
+    failed_at: float | None = None
 
 
 def _ephemeral_runner(source: _EphemeralRunner, _: float) -> EphemeralRunner:
     metadata, status = source.metadata, source.status or _Status()
+    failures = status.failures or {}
     repository = intern(clean_name(status.job_repository_name or ""))
     patches = (entry for entry in metadata.managed_fields or () if b'"f:workflowRunId"' in bytes(entry.fields_v1))
     return EphemeralRunner(
@@ -79,13 +97,24 @@ def _ephemeral_runner(source: _EphemeralRunner, _: float) -> EphemeralRunner:
         deleted_at=epoch(metadata.deletion_timestamp),
         done=status.done,
         id=status.runner_id or 0,
-        pod_failed=bool(status.failures),
+        runner_set=intern(metadata.owner("EphemeralRunnerSet") or owner_key("", metadata.name)[1]),
+        phase=intern(clean(status.phase, 80)) if status.phase else "",
+        ready=bool(status.ready),
+        reason=clean(status.reason, 80) if status.reason else "",
+        message=clean(status.message) if status.message else "",
+        failures=len(failures),
+        failed_at=max(filter(None, (epoch(at) for at in failures.values() if isinstance(at, str))), default=None),
         has_job=status.has_job,
         run=(repository, status.workflow_run_id) if repository and status.workflow_run_id else None,
         workflow=workflow_name(status.job_workflow_ref or "", repository),
         job_name=clean(status.job_display_name or "", NAME_LENGTH),
         started_at=next((epoch(entry.time) for entry in patches), None) if status.has_job else None,
     )
+
+
+def owner_key(namespace: str, runner: str) -> Key:
+    """Return namespace and name of a runner's EphemeralRunnerSet; the API server cuts a long name after ``-runner``."""
+    return namespace, runner.rpartition("-runner")[0]
 
 
 def workflow_name(ref: str, repository: str) -> str:

@@ -16,12 +16,11 @@ from monitor.model.kubernetes import LISTENER_CONTAINER, RUNNER_CONTAINER, Clust
 from monitor.model.pipeline import GapQuotes, Inquiry, Quote, Step
 from monitor.model.ports import Clock
 from monitor.observe.kubernetes import api_types, controller_log, decode, events, list_reader
-from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS
+from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS, Key
 from monitor.observe.kubernetes.failures import Failure, of_error, of_status
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.log_excerpt import MOST_LINES, excerpt, quotable
 from monitor.observe.kubernetes.runner_pods import RunnerPod
-from monitor.observe.kubernetes.runners import Key
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
 
 EVERY = 60.0

@@ -4,6 +4,7 @@ In this mode a runner takes a job, creates a second pod for it, and fails the jo
 minutes (``prepare-job.ts`` of the container hooks). ARC and GitHub report the job as running all that time.
 """
 
+import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -11,25 +12,21 @@ from dataclasses import dataclass, replace
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import JOB_POD_LABEL, RunnerSet, RunnerTrouble
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
-from monitor.observe.kubernetes.failures import Failure
+from monitor.observe.kubernetes.ephemeral_runners import MOST_PAGES, PAGE, Key, owner_key
 from monitor.observe.kubernetes.list_reader import Query, Reader
-from monitor.observe.kubernetes.runner_jobs import busy_runners
-from monitor.observe.kubernetes.runners import (
-    EVERY,
-    MOST_PAGES,
+from monitor.observe.kubernetes.runner_pods import why_not_running
+from monitor.observe.kubernetes.runner_state import SHORT
+from monitor.observe.kubernetes.runner_troubles import (
     MOST_SETS,
-    PAGE,
-    SHORT,
-    Key,
-    Recount,
-    Runner,
-    RunnerTally,
-    Troubles,
-    explain_pods,
-    not_running,
-    owner_key,
-    pending_pod,
+    NO_EVENTS,
+    PodHistory,
+    StuckPod,
+    events_interval,
+    grouped,
+    read_events,
 )
+from monitor.observe.kubernetes.runner_watch import RunnerReading
+from monitor.system.log import clean_name
 
 PART = "job_pods"
 
@@ -40,11 +37,14 @@ class _JobPod:
 
     namespace: str
     runner: str
-    pod: Runner
+    pod: StuckPod
 
 
-def _job_pod(source: api_types.Pod, now: float) -> _JobPod:
-    return _JobPod(source.metadata.namespace, source.metadata.label(JOB_POD_LABEL), pending_pod(source, now))
+def _job_pod(source: api_types.Pod, _: float) -> _JobPod:
+    metadata = source.metadata
+    why = why_not_running(source.status or api_types.PodStatus())
+    pod = StuckPod(clean_name(metadata.name), decode.created(metadata), *why)
+    return _JobPod(metadata.namespace, metadata.label(JOB_POD_LABEL), pod)
 
 
 _JOB_PODS = decode.decoder(api_types.Pod, _job_pod)
@@ -62,7 +62,7 @@ class _Examined:
     Attributes:
         waiting: the pods whose runner still has its job, by runner name.
         orphans: runners that have ended and left their pod behind.
-        awaiting: names of the pods for which an autoscaler has added nodes.
+        events: what the Events showed about them.
         working: runners with a job and without a pending pod; ``new`` ones may not have created their pod yet.
         started_at: when the steps of a job last began.
     """
@@ -70,8 +70,8 @@ class _Examined:
     at: float = 0.0
     waiting: frozenset[str] = frozenset()
     orphans: frozenset[str] = frozenset()
-    awaiting: frozenset[str] = frozenset()
-    troubles: Troubles = ()
+    events: PodHistory = NO_EVENTS
+    troubles: tuple[RunnerTrouble, ...] = ()
     working: frozenset[str] = frozenset()
     new: frozenset[str] = frozenset()
     started_at: float | None = None
@@ -89,22 +89,23 @@ class JobPodReader:
 
     def __init__(self, namespaces: Sequence[str], timing: Timing) -> None:
         self._namespaces = namespaces
-        self._every = (EVERY - timing.poll) / 2
+        self._every = events_interval(timing)
         self._examined: dict[Key, _Examined] = {}
         self.pending: dict[Key, float] = {}
 
-    async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], now: float) -> Recount:
+    async def poll(self, reader: Reader, reading: RunnerReading, now: float) -> RunnerReading:
         """Count a runner as pending while its job's pod is; ``now`` is by the cluster's clock. Never raises."""
-        self.pending = {}
-        if not any(one.running for one in sets):
-            return Recount(sets)
+        self.pending, sets = {}, reading.sets.items or ()
+        if not any(own.busy for own in reading.jobs or ()):
+            return reading
         listed = await reader.part(_pending(JOB_POD_LABEL), self._namespaces)
-        pods: dict[Key, dict[str, Runner]] = defaultdict(dict)
+        pods: dict[Key, dict[str, StuckPod]] = defaultdict(dict)
         for found in listed.items or ():
             pods[owner_key(found.namespace, found.runner)][found.runner] = found.pod
             self.pending[found.namespace, found.runner] = now - found.pod.created_at
         late = {key for key, own in pods.items() if any(now - pod.created_at >= SHORT for pod in own.values())}
-        affected = {key: one for one in sets if (key := (one.namespace, one.name)) in late}
+        known_sets = (one for one in sets if (one.namespace, one.scale_set) in reading.runners)
+        affected = {key: one for one in known_sets if (key := (one.namespace, one.name)) in late}
         self._examined = {key: self._examined.get(key, _NOT_EXAMINED) for key in affected}
         due = [
             key
@@ -113,36 +114,57 @@ class JobPodReader:
         ]
         pod_events = events.PodEvents(reader)
         for key in sorted(due, key=lambda key: self._examined[key].at)[:MOST_SETS]:
-            self._examined[key] = await _examine(reader, pod_events, affected[key], pods[key], self._examined[key], now)
+            owner = affected[key].namespace, affected[key].scale_set
+            busy, before = reading.runners[owner].with_job(), self._examined[key]
+            self._examined[key] = await _examine(reader, pod_events, owner, busy, pods[key], before, now)
         troubles: list[RunnerTrouble] = []
         for key, known in self._examined.items():
             waiting = [pod for runner, pod in pods[key].items() if runner in known.waiting]
-            corrected = not_running(affected[key], waiting, reader.clock.now())
+            corrected = _not_running(affected[key], waiting, reader.clock.now())
             held = affected[key].running - corrected.running
             if held and any(now - pod.created_at >= SHORT for pod in waiting):
                 since = tuple(pod.created_at + round(reader.clock.now() - now) for pod in waiting)  # by our clock
                 affected[key] = replace(corrected, held=held, job_started_at=known.started_at, held_since=since)
                 troubles += known.troubles
-        corrected_sets = tuple(affected.get((one.namespace, one.name), one) for one in sets) if troubles else sets
-        return Recount(corrected_sets, tuple(troubles), listed.gaps)
+        reading = replace(reading, gaps=(*reading.gaps, *listed.gaps))
+        if not troubles:
+            return reading
+        corrected_sets = replace(
+            reading.sets, items=tuple(affected.get((one.namespace, one.name), one) for one in sets)
+        )
+        return replace(reading, sets=corrected_sets, troubles=(*(reading.troubles or ()), *troubles))
+
+
+def _not_running(runner_set: RunnerSet, pods: Sequence[StuckPod], now: float) -> RunnerSet:
+    """Return a set with the runners of these job pods counted as pending; ``now`` is the time of the poll."""
+    if not (count := min(len(pods), runner_set.running)):
+        return runner_set
+    return replace(
+        runner_set,
+        running=runner_set.running - count,
+        pending=runner_set.pending + count,
+        queued_since=min(runner_set.queued_since or math.inf, *(pod.created_at for pod in pods)),
+        queued_after=(),
+        counted_at=now,
+    )
 
 
 async def _examine(
     reader: Reader,
     pod_events: events.PodEvents,
-    one: RunnerSet,
-    pods: Mapping[str, Runner],
+    owner: Key,
+    busy: Mapping[str, float],
+    pods: Mapping[str, StuckPod],
     before: _Examined,
     now: float,
 ) -> _Examined:
-    """Find out which of a set's pods a job still waits for, and why they don't start."""
-    busy = await busy_runners(reader, one.namespace, one.scale_set)
-    if isinstance(busy, Failure):
-        return replace(before, at=now)
+    """Find out which of a set's pods a job still waits for, and why they don't start.
+
+    ``busy`` has, by name, when each runner with a job was created.
+    """
     waiting = {runner: pod for runner, pod in pods.items() if runner in busy}
-    tally = RunnerTally(waiting.values())
-    awaiting = await explain_pods(reader, pod_events, one.namespace, tally, before.awaiting, now)
-    troubles = tuple(replace(trouble, job_pods=True) for trouble in tally.troubles(one.namespace, one.scale_set))
+    history = await read_events(reader, pod_events, owner[0], list(waiting.values()), before.events, now)
+    troubles = tuple(replace(trouble, job_pods=True) for trouble in grouped(owner, waiting.values(), history))
     working, orphans = frozenset(busy.keys() - pods.keys()), frozenset(pods.keys() - busy.keys())
     if before.started_at is None:
         oldest = min((pod.created_at for pod in waiting.values()), default=now)
@@ -150,12 +172,12 @@ async def _examine(
     else:
         new = working - before.working - before.waiting
         started_at = now if working & (before.new | before.waiting) else before.started_at
-    return _Examined(now, frozenset(waiting), orphans, awaiting, troubles, working, new, started_at)
+    return _Examined(now, frozenset(waiting), orphans, history, troubles, working, new, started_at)
 
 
 async def job_pod_trouble(reader: Reader, namespace: str, runner: str) -> RunnerTrouble | None:
     """Return why the pod of a runner's job has not started; None if it has no pending one, or that can't be read."""
     listed = await reader.part(_pending(f"{JOB_POD_LABEL}={runner}"), (namespace,))
-    tally = RunnerTally(found.pod for found in listed.items or () if found.runner == runner)
-    await explain_pods(reader, events.PodEvents(reader), namespace, tally, frozenset(), reader.clock.now())
-    return next((replace(trouble, job_pods=True) for trouble in tally.troubles(namespace, "")), None)
+    pods = [found.pod for found in listed.items or () if found.runner == runner]
+    history = await read_events(reader, events.PodEvents(reader), namespace, pods, NO_EVENTS, reader.clock.now())
+    return next((replace(trouble, job_pods=True) for trouble in grouped((namespace, ""), pods, history)), None)

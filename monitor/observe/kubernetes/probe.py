@@ -11,21 +11,18 @@ from dataclasses import replace
 from typing import Final, TypeVar
 
 from monitor.model.fleet import Timing
-from monitor.model.github import folded
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import (
     CONTROLLER_SELECTOR,
     LISTENER_SELECTOR,
+    NOTHING_REPORTED,
     ClusterObservation,
     Controller,
+    GitHubRunners,
     Listener,
     ListenerGauges,
     ListenerPod,
     ListenerStart,
-    RunnerJobs,
-    RunnerSet,
-    RunnerTrouble,
-    ScaleSet,
 )
 from monitor.model.pipeline import Inquiry, RunnerCensus
 from monitor.model.ports import Clock
@@ -33,7 +30,6 @@ from monitor.model.runs import RunsAtWork
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.observe.kubernetes import decode, list_reader
-from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.controller_log import ControllerLogReader
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
@@ -44,11 +40,8 @@ from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
 from monitor.observe.kubernetes.namespaces import with_namespaces
-from monitor.observe.kubernetes.runner_census import RunnerTracker
-from monitor.observe.kubernetes.runner_jobs import RunnerJobReader
 from monitor.observe.kubernetes.runner_trace import trace
-from monitor.observe.kubernetes.runner_watch import RunnerWatch
-from monitor.observe.kubernetes.runners import RunnerReader
+from monitor.observe.kubernetes.runner_watch import RunnerReading, RunnerWatch
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
 from monitor.system.clock import ServerTime
 
@@ -109,7 +102,7 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
         listeners=_moved(seen.listeners, by, "created_at"),
         listener_pods=None if pods is None else tuple(_with_exits(pod, by) for pod in pods),
         listener_starts=_moved(seen.listener_starts, by, "at"),
-        runner_sets=_moved(seen.runner_sets, by, "queued_since", "job_started_at", "busy_since"),
+        runner_sets=_moved(seen.runner_sets, by, "queued_since", "job_started_at"),
         runner_troubles=_moved(seen.runner_troubles, by, "since"),
         runner_jobs=_moved(seen.runner_jobs, by, "started_at"),
         runner_ends=tuple(replace(ends, losses=_moved(ends.losses, by, "at") or ()) for ends in seen.runner_ends),
@@ -118,8 +111,14 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
 
 
 def _moved_census(census: RunnerCensus, by: float) -> RunnerCensus:
-    waiting, vanished = _moved(census.waiting, by, "since"), _moved(census.vanished, by, "at")
-    return replace(census, waiting=waiting or (), vanished=vanished or ())
+    return replace(
+        census,
+        waiting=_moved(census.waiting, by, "since") or (),
+        vanished=_moved(census.vanished, by, "at") or (),
+        working=_moved(census.working, by, "since") or (),
+        stopped=_moved(census.stopped, by, "since") or (),
+        newest=tuple(at + by for at in census.newest),
+    )
 
 
 def _with_exits(pod: ListenerPod, by: float) -> ListenerPod:
@@ -170,11 +169,11 @@ class KubernetesProbe:
     """Polls one cluster; implements ``ports.ClusterProbe``.
 
     A poll takes at most ``timing.request_timeout`` seconds. A cluster that did not respond at all gets a single request
-    per poll until it responds; one that is rate limiting gets none. With ``watch_runners``, the runner pods are also
-    watched between the polls, until ``close``; with ``watch_jobs``, so are the EphemeralRunners.
+    per poll until it responds; one that is rate limiting gets none. With ``watch``, the runners are watched between
+    the polls, until ``close``. Otherwise each poll lists them.
 
     Attributes:
-        jobs: what the job log gets from this cluster; None without ``watch_jobs``.
+        jobs: what the job log gets from this cluster.
     """
 
     def __init__(
@@ -184,25 +183,19 @@ class KubernetesProbe:
         clock: Clock,
         timing: Timing,
         *,
-        watch_runners: bool = False,
-        watch_jobs: bool = False,
+        watch: bool = False,
     ) -> None:
         self._access = access
         self._transport = transport
         self._clock = clock
         self._timing = timing
         self._watch = ListenerWatch(transport, clock, timing, access.controller_namespace)
-        self._runners = RunnerReader(timing)
+        self._runners = RunnerWatch(transport, clock, timing, access.runner_namespaces, self._skew, watch=watch)
         self._job_pods = JobPodReader(access.runner_namespaces, timing)
-        self.jobs = JobWatch(access, transport, clock, timing, self._skew) if watch_jobs else None
-        namespaces = access.runner_namespaces
+        self.jobs = JobWatch(access.name, self._runners.feeds, clock, timing, self._skew)
         self._evidence = GapEvidenceReader(transport, clock)
-        self._tracker = self.jobs.tracker if self.jobs else RunnerTracker(namespaces, self._cluster_now)
-        self._tracker.on_jobless_exit = self._evidence.catch_exit
-        self._runner_pods = (
-            RunnerWatch(transport, clock, namespaces, self.jobs, self._tracker) if watch_runners else None
-        )
-        self._runner_jobs = RunnerJobReader()
+        for feed in self._runners.feeds:
+            feed.records.on_jobless_exit = self._evidence.catch_exit
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None
         self._starts = ListenerStartReader(access.controller_namespace, timing)
         self._missing = MissingPods()
@@ -215,42 +208,24 @@ class KubernetesProbe:
     async def poll(
         self,
         suspects: frozenset[str] = frozenset(),
-        proving: frozenset[str] = frozenset(),
-        doubted: frozenset[str] = frozenset(),
-        working: frozenset[str] = frozenset(),
+        github: GitHubRunners = NOTHING_REPORTED,
         inquiries: frozenset[Inquiry] = frozenset(),
     ) -> ClusterObservation:
         """Poll once; see ``ports.ClusterProbe.poll``."""
-        if self._runner_pods is not None:
-            self._runner_pods.working = working
         began = self._clock.now()
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
         reader = Reader(self._transport, self._clock, limit, self._time, self._cache)
         failure = await self._precheck(reader, began)
         if failure is None:
-            seen = await self._whole(reader, suspects, proving, doubted, began)
+            seen = await self._whole(reader, suspects, github, began)
             seen = await self._controller_log.explain(reader, seen, self._cluster_now())
-            census, quotes = await self._census(reader, seen), await self._evidence.poll(reader, seen, inquiries)
-            seen = replace(seen, runner_census=census, quotes=quotes)
+            seen = replace(seen, quotes=await self._evidence.poll(reader, seen, inquiries))
         else:
             seen = self._failed_observation(failure, began)
         self._cache.end_poll()
         self._unreachable = seen.signal.answer is Answer.UNREACHABLE
         seen, credential = by_our_clock(seen, self._time.skew), self._transport.validity()
         return seen if credential is None else replace(seen, credential=credential)
-
-    async def _census(self, reader: Reader, seen: ClusterObservation) -> tuple[RunnerCensus, ...] | None:
-        if self._runner_pods is None or seen.runner_sets is None:
-            return None
-        # The job log lists the runners itself if it can't watch them.
-        if self.jobs is not None and not self.jobs.current:
-            return None
-        watched = self.jobs is not None and self._runner_pods.current
-        if not watched and not any(runners.desired or runners.current for runners in seen.runner_sets):
-            return ()
-        return await self._tracker.census(
-            reader, runners_watched=self.jobs is not None, pods_watched=self._runner_pods.current
-        )
 
     async def _precheck(self, reader: Reader, now: float) -> Failure | None:
         """Return why further requests are useless; None if they may work."""
@@ -276,8 +251,7 @@ class KubernetesProbe:
         self,
         reader: Reader,
         suspects: frozenset[str],
-        proving: frozenset[str],
-        doubted: frozenset[str],
+        github: GitHubRunners,
         began: float,
     ) -> ClusterObservation:
         here = _namespaces(self._access.controller_namespace)
@@ -289,23 +263,21 @@ class KubernetesProbe:
             pods = group.create_task(self._pods(reader, listeners, listed))
             controllers = group.create_task(reader.part(CONTROLLERS, here))
             scale_sets = group.create_task(reader.part(SCALE_SETS, there))
-            runners = group.create_task(self._runner_sets(reader, scale_sets, doubted, began))
+            reading = group.create_task(self._read_runners(reader, github))
             story = group.create_task(self._listener_history(reader, listeners, pods, suspects))
-            working = group.create_task(self._running_jobs(reader, scale_sets, proving, began))
         starts, examined, log_gaps = story.result()
-        runner_sets, why, why_gaps = runners.result()
+        runners = reading.result()
         parts = (
             pods.result(),
             listeners.result(),
             scale_sets.result(),
-            runner_sets,
+            runners.sets,
             controllers.result(),
             starts,
         )
         gauges, gauge_gaps = await self._gauges(reader, examined, controllers.result().items or ())
         installed = await with_namespaces(reader, scale_sets.result().items)
-        jobs, job_gaps = working.result()
-        gaps = (*(gap for part in parts for gap in part.gaps), *log_gaps, *why_gaps, *job_gaps, *gauge_gaps)
+        gaps = (*(gap for part in parts for gap in part.gaps), *log_gaps, *runners.gaps, *gauge_gaps)
         ended = self._clock.now()
         self._respect_retry_after(parts, ended)
         return ClusterObservation(
@@ -316,13 +288,14 @@ class KubernetesProbe:
             listeners=listeners.result().items,
             listener_pods=examined,
             listener_starts=starts.items,
-            runner_sets=runner_sets.items,
+            runner_sets=runners.sets.items,
             controllers=controllers.result().items,
-            runner_troubles=why,
-            runner_jobs=jobs,
+            runner_troubles=runners.troubles,
+            runner_jobs=runners.jobs,
             listener_gauges=gauges,
             gaps=gaps,
-            runner_ends=self._runner_pods.ends(self._cluster_now()) if self._runner_pods else (),
+            runner_ends=runners.ends,
+            runner_census=runners.census,
         )
 
     def _respect_retry_after(self, parts: Sequence[Part[object]], now: float) -> None:
@@ -334,29 +307,12 @@ class KubernetesProbe:
     ) -> Part[ListenerPod]:
         return await self._missing.poll(reader, await listeners, await listed)
 
-    async def _runner_sets(
-        self, reader: Reader, scale_sets: asyncio.Task[Part[ScaleSet]], doubted: frozenset[str], now: float
-    ) -> tuple[Part[RunnerSet], tuple[RunnerTrouble, ...] | None, tuple[Gap, ...]]:
-        sets, names = await reader.part(RUNNER_SETS, self._access.runner_namespaces), folded(doubted)
-        owners = (await scale_sets).items or () if doubted else ()
-        keys = frozenset((one.namespace, one.name) for one in owners if one.scale_set_name.casefold() in names)
-        sets, troubles, gaps = await self._runners.poll(reader, sets, now, keys)
-        # ARC counts a runner by the phase of its pod, which does not reflect its container or its job's pod.
-        for source in (self._job_pods, self._runner_pods):
-            if source is not None and sets.items is not None:
-                found = await source.poll(reader, sets.items, self._cluster_now())
-                sets, gaps = replace(sets, items=found.sets), (*gaps, *found.gaps)
-                troubles = (*(troubles or ()), *found.troubles) if found.troubles else troubles
-        if self.jobs is not None and sets.items is not None:
+    async def _read_runners(self, reader: Reader, github: GitHubRunners) -> RunnerReading:
+        sets = await reader.part(RUNNER_SETS, self._access.runner_namespaces)
+        reading = await self._job_pods.poll(reader, await self._runners.poll(reader, sets, github), self._cluster_now())
+        if sets.items is not None:
             self.jobs.poll(self._job_pods.pending)
-        return sets, troubles, gaps
-
-    async def _running_jobs(
-        self, reader: Reader, scale_sets: asyncio.Task[Part[ScaleSet]], proving: frozenset[str], now: float
-    ) -> tuple[tuple[RunnerJobs, ...] | None, tuple[Gap, ...]]:
-        if not proving:
-            return None, ()
-        return await self._runner_jobs.poll(reader, (await scale_sets).items or (), proving, now)
+        return reading
 
     async def _gauges(
         self, reader: Reader, pods: tuple[ListenerPod, ...] | None, controllers: Sequence[Controller]
@@ -392,11 +348,11 @@ class KubernetesProbe:
         """
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
         reader = Reader(self._transport, self._clock, limit)
-        return await runs_at_work(reader, self._access.runner_namespaces)
+        return await self._runners.runs(reader)
 
     def started_runs(self) -> RunsAtWork:
         """Return the runs that were seen to get a runner since the last call."""
-        return self.jobs.take_started() if self.jobs else {}
+        return self.jobs.take_started()
 
     async def trace(self, runner: str) -> RunnerTrace | None:
         """Return what the cluster still has of a runner; None if it has nothing.
@@ -414,10 +370,7 @@ class KubernetesProbe:
     async def close(self) -> None:
         """Close the connections."""
         await self._watch.close()
-        if self._runner_pods is not None:
-            await self._runner_pods.close()
-        if self.jobs is not None:
-            await self.jobs.close()
+        await self._runners.close()
         await self._evidence.close()
         if self._metrics is not None:
             await self._metrics.aclose()

@@ -9,8 +9,7 @@ from collections import defaultdict
 from monitor.model.flow import WINDOW
 from monitor.model.github import Run
 from monitor.model.losses import RunSize
-from monitor.observe.kubernetes.ephemeral_runners import EphemeralRunner
-from monitor.observe.kubernetes.runners import Key
+from monitor.observe.kubernetes.ephemeral_runners import EphemeralRunner, Key
 
 _MOST_REPORTED = 8
 """Most runs that are reported for a scale set."""

@@ -1,189 +1,186 @@
-"""Follow each runner of a cluster through the steps of the pipeline, by its EphemeralRunner and its pod.
+"""Sum up the records of one scale set's runners for an observation: counts, jobs, and the steps of the pipeline.
 
-The watches deliver both, so counting needs no request. What is not watched is listed, at most once a minute. All times
-are by the cluster's clock.
+This sends no request. All times are by the cluster's clock.
 """
 
-import math
-from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Iterable, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from monitor.model.kubernetes import RUNNER_SELECTOR
-from monitor.model.losses import LossCause
-from monitor.model.pipeline import MOST_WAITING, RunnerCensus, Step, VanishedRunner, WaitingRunner
-from monitor.observe.kubernetes import list_reader
-from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS, EphemeralRunner
-from monitor.observe.kubernetes.list_reader import Query, Reader
-from monitor.observe.kubernetes.runner_pods import JOB_ENDS_AFTER, RUNNER_PODS, RunnerPod
-from monitor.observe.kubernetes.runners import EVERY, MOST_PAGES, PAGE, Key
+from monitor.model.dead_runners import DEAD_NODE
+from monitor.model.kubernetes import CREATING, POD_FAILED, GitHubRunners, RunnerJobs, RunnerSet
+from monitor.model.pipeline import MOST_WAITING, BusyRunner, RunnerCensus, Step, StoppedRunner, WaitingRunner
+from monitor.observe.kubernetes.ephemeral_runners import EphemeralRunner, Key
+from monitor.observe.kubernetes.runner_history import MOST_ARRIVALS, ScaleSetHistory
+from monitor.observe.kubernetes.runner_record import RunnerRecord
+from monitor.observe.kubernetes.runner_state import FAILED, NOT_COUNTED, PENDING, RUNNING, RunnerState, state_of
 
-SECONDS_PER_POLLED_RUNNER = 0.05
-"""A list has 8 kB for each runner, so 5,000 runners are polled only every 250 s."""
-
-VANISHED_FOR = 600.0
-"""Seconds for which a runner that ended without a job is remembered."""
-
-_MOST_VANISHED = 20
-_MOST_CREATED = 50
-_ONE_EVENT = 20.0
-"""Runners that end within so many seconds count once: a scale-down removes many at a time."""
-
-_NAMED_WITHIN = 10.0
-"""Seconds after a runner's end in which its listener may still name its job."""
-
-_RUNNERS = Query("runner_census", list_reader.RUNNERS, EPHEMERAL_RUNNERS, {}, PAGE, MOST_PAGES)
-_PODS = Query("runner_census", list_reader.PODS, RUNNER_PODS, {"labelSelector": RUNNER_SELECTOR}, PAGE, MOST_PAGES)
+SETTLED = 30.0
+"""Seconds for which an idle runner has to run before it counts as running, in a scale set whose pods crash."""
 
 
-class RunnerTracker:
-    """The newest state of every runner in some namespaces (empty: in all).
+class _Entry(NamedTuple):
+    runner: EphemeralRunner
+    record: RunnerRecord
+    state: RunnerState
 
-    Attributes:
-        on_jobless_exit: gets each pod whose runner has just exited without a job. ARC deletes it within seconds.
+
+class ScaleSetRunners:
+    """The runners of one scale set at one time.
+
+    Args:
+        key: namespace and name of its AutoscalingRunnerSet.
+        existing: its EphemeralRunners, with their records.
+        history: of its runners. Failed pods that only an EphemeralRunner shows are added to it.
+        github: what GitHub says of single runners.
+        now: the time.
     """
 
-    def __init__(self, namespaces: Sequence[str], now: Callable[[], float]) -> None:
-        self.on_jobless_exit: Callable[[RunnerPod], None] = lambda _: None
-        self._namespaces = namespaces
+    def __init__(
+        self,
+        key: Key,
+        existing: Iterable[tuple[EphemeralRunner, RunnerRecord]],
+        history: ScaleSetHistory,
+        github: GitHubRunners,
+        now: float,
+    ) -> None:
+        self.key = key
+        self.history = history
         self._now = now
-        self._runners: dict[Key, EphemeralRunner] = {}
-        self._pods: dict[Key, RunnerPod] = {}
-        self._podless_since: dict[Key, float] = {}
-        self._vanished: dict[Key, deque[VanishedRunner]] = {}  # by scale set
-        self._created: dict[Key, deque[float]] = {}  # likewise
-        self._listed_at = -math.inf
-        self._listed: tuple[RunnerCensus, ...] | None = None
-        self._sees_jobs = False
+        self._entries = [_Entry(runner, record, state_of(runner, record, github, now)) for runner, record in existing]
+        for runner, _, state in self._entries:
+            if state.reason == POD_FAILED:
+                history.add_failure(runner.created_at, now)
+        self._crashes = history.crashes(now)
 
-    def see_runner(self, runner: EphemeralRunner, *, deleted: bool) -> None:
-        """Add a state of an EphemeralRunner."""
-        key, owner = (runner.namespace, runner.name), (runner.namespace, runner.scale_set)
-        before = self._runners.pop(key, None)
-        if not deleted:
-            self._runners[key] = runner
-        if before is None and not deleted:
-            self._created.setdefault(owner, deque(maxlen=_MOST_CREATED)).append(runner.created_at)
-        if runner.has_job and not (before and before.has_job) and owner in self._vanished:
-            # Jobs do start, so the runners that exited normally may have had short ones.
-            kept = (end for end in self._vanished[owner] if end.failed and end.name != runner.name)
-            self._vanished[owner] = deque(kept, _MOST_VANISHED)
+    def not_running(self) -> Iterator[tuple[EphemeralRunner, RunnerState]]:
+        """Yield the runners that ARC counts or reports, and that can't take a job."""
+        for entry in self._entries:
+            if (state := self._counted_as(entry)).phase not in {RUNNING, NOT_COUNTED}:
+                yield entry.runner, state
 
-    def see_pod(self, pod: RunnerPod, *, deleted: bool) -> None:
-        """Add a state of a pod."""
-        key = pod.namespace, pod.name
-        before, runner = self._pods.pop(key, None), self._runners.get(key)
-        if not deleted:
-            self._pods[key] = pod
-        if deleted and runner is not None:
-            self._podless_since[key] = self._now()
-        just_ended = before is not None and not _has_exited(before) and pod.started and (deleted or _has_exited(pod))
-        # ARC marks a runner that it no longer needs before its pod ends, and a drain is no fault of the runner.
-        unasked = runner is not None and runner.deleted_at is None and pod.cause in {None, LossCause.OUT_OF_MEMORY}
-        if just_ended and unasked and self._sees_jobs and not (runner and runner.has_job):
-            self._add_vanished(pod)
+    def with_job(self) -> dict[str, float]:
+        """Return when each runner that has a job was created, by its name."""
+        return {runner.name: runner.created_at for runner, _, _ in self._entries if runner.has_job}
 
-    def replace_runners(self, namespace: str, runners: Iterable[EphemeralRunner]) -> None:
-        """Take the complete list of a namespace's EphemeralRunners."""
-        self._runners = {key: runner for key, runner in self._runners.items() if namespace not in {"", key[0]}}
-        self._runners.update(((runner.namespace, runner.name), runner) for runner in runners)
+    def counted(self, runner_set: RunnerSet, at: float, *, only_set: bool) -> RunnerSet:
+        """Return an EphemeralRunnerSet with the counts of its runners; ``at`` is the time by our clock.
 
-    def replace_pods(self, namespace: str, pods: Iterable[RunnerPod]) -> None:
-        """Take the complete list of a namespace's runner pods."""
-        self._pods = {key: pod for key, pod in self._pods.items() if namespace not in {"", key[0]}}
-        self._pods.update(((pod.namespace, pod.name), pod) for pod in pods)
+        A scale set has a second one while it replaces the runners of a former template.
+        """
+        own = [entry for entry in self._entries if only_set or entry.runner.runner_set == runner_set.name]
+        if runner_set.deleting:
+            # ARC creates no runner for it, and keeps it until its last job has ended.
+            running = sum(entry.state.working for entry in own)
+            return replace(runner_set, desired=running, current=running, running=running, pending=0, counted=True)
+        phases = Counter(self._counted_as(entry).phase for entry in own)
+        running, pending, failed = phases[RUNNING], phases[PENDING], phases[FAILED]
+        counts = replace(
+            runner_set,
+            current=running + pending + failed,
+            pending=pending,
+            running=running,
+            failed=failed,
+            counted=True,
+        )
+        if running >= runner_set.desired or not (arrivals := self._arrivals(pending + failed)):
+            return counts
+        after = tuple(arrived_at - arrivals[0] for arrived_at in arrivals[-MOST_ARRIVALS:])
+        return replace(counts, queued_since=arrivals[0], queued_after=after, counted_at=at)
 
-    async def census(
-        self, reader: Reader, *, runners_watched: bool, pods_watched: bool
-    ) -> tuple[RunnerCensus, ...] | None:
-        """Return the census of each scale set that has runners; None if they can't be read. Never raises."""
-        now, self._sees_jobs = self._now(), runners_watched
-        if runners_watched and pods_watched:
-            self._listed = None
-            return self._count(now)
-        if now - self._listed_at >= max(EVERY, len(self._runners) * SECONDS_PER_POLLED_RUNNER):
-            self._listed_at, self._listed = now, None
-            runners = () if runners_watched else (await reader.part(_RUNNERS, self._namespaces)).items
-            pods = () if pods_watched else (await reader.part(_PODS, self._namespaces)).items
-            if runners is None or pods is None:
-                return None
-            if not runners_watched:
-                self.replace_runners("", runners)
-            if not pods_watched:
-                self.replace_pods("", pods)
-            self._listed = self._count(now)
-        return self._listed and tuple(replace(census, age=now - self._listed_at) for census in self._listed)
+    def jobs(self, *, complete: bool) -> RunnerJobs:
+        """Return its jobs; ``complete`` is whether a job would have been noticed however short it was."""
+        busy = interrupted = 0
+        for runner, record, state in self._entries:
+            busy += state.working
+            # A finalizer keeps the EphemeralRunner of a pod that was killed until GitHub has ended its job.
+            awaits_end = state.phase == NOT_COUNTED and not (record.stopped and record.stopped.clean_exit)
+            interrupted += runner.has_job and not state.working and (state.phase == RUNNING or awaits_end)
+        history = self.history
+        return RunnerJobs(*self.key, busy, history.started_at, history.started_on, interrupted, complete)
 
-    def _add_vanished(self, pod: RunnerPod) -> None:
-        ends = self._vanished.setdefault((pod.namespace, pod.scale_set), deque(maxlen=_MOST_VANISHED))
-        if not ends or self._now() - ends[-1].at >= _ONE_EVENT:
-            failed = _has_exited(pod) and not pod.clean_exit and not pod.deleting
-            ends.append(VanishedRunner(pod.name, self._now(), failed))
-            self.on_jobless_exit(pod)
+    def census(self, age: float) -> RunnerCensus | None:
+        """Return its runners by the steps that they have completed; None if it has none.
 
-    def _count(self, now: float) -> tuple[RunnerCensus, ...]:
-        self._vanished = {
-            key: ends for key, ends in self._vanished.items() if ends and now - ends[-1].at < VANISHED_FOR
-        }
-        self._podless_since = {key: at for key, at in self._podless_since.items() if key in self._runners}
-        by_scale_set: dict[Key, list[EphemeralRunner]] = defaultdict(list, {key: [] for key in self._vanished})
-        for runner in self._runners.values():
-            by_scale_set[runner.namespace, runner.scale_set].append(runner)
-        self._created = {key: times for key, times in self._created.items() if key in by_scale_set}
-        return tuple(self._census_of(key, by_scale_set[key], now) for key in sorted(by_scale_set))
-
-    def _census_of(self, owner: Key, runners: Iterable[EphemeralRunner], now: float) -> RunnerCensus:
-        busy, nodes, waiting = 0, list[str](), list[WaitingRunner]()
-        for runner in runners:
-            pod = self._pods.get((runner.namespace, runner.name))
-            if pod is not None and pod.silent_since is not None:
-                if runner.deleted_at is None:
-                    nodes.append(pod.node)
-            elif runner.has_job and pod is not None and pod.runs:
-                busy += 1
-            elif not runner.done and runner.deleted_at is None:
-                waiting.append(WaitingRunner(runner.name, *self._next_step(runner, pod, now), runner.id))
-        at_step, named = Counter[Step](), []
-        for entry in sorted(waiting, key=lambda entry: (entry.since, entry.name)):
-            at_step[entry.awaits] += 1
-            if at_step[entry.awaits] <= MOST_WAITING:
-                named.append(entry)
-        running = busy + at_step[Step.ONLINE]
-        scheduled = running + at_step[Step.RUNNING] + len(nodes)
-        newest_first = sorted(self._created.get(owner, ()), reverse=True)[: at_step[Step.ONLINE]]
+        ``age`` is the seconds since the records were current.
+        """
+        vanished = self.history.vanished(self._now)
+        if not self._entries and not vanished:
+            return None
+        working, stopped, waiting, nodes = list[BusyRunner](), list[StoppedRunner](), list[WaitingRunner](), list[str]()
+        idle_pods = 0
+        for runner, record, state in self._entries:
+            if state.working:
+                repository = runner.run[0] if runner.run else ""
+                job = (repository, runner.workflow, runner.job_name)
+                working.append(BusyRunner(runner.name, runner.id, runner.created_at, *job))
+            elif state.stopped:
+                reason = FAILED if state.phase == FAILED else state.reason
+                stopped.append(StoppedRunner(runner.name, runner.id, state.since, reason, state.message))
+                idle_pods += record.live_pod is not None
+                if state.reason == DEAD_NODE and record.live_pod is not None:
+                    nodes.append(record.live_pod.node)
+            elif state.awaits is not None:
+                failure = state.message if state.awaits is Step.ONLINE else ""
+                waiting.append(WaitingRunner(runner.name, state.awaits, state.since, runner.id, failure))
+        at_step = Counter(runner.awaits for runner in waiting)
+        running = len(working) + at_step[Step.ONLINE]
+        scheduled = running + at_step[Step.RUNNING] + idle_pods
         return RunnerCensus(
-            *owner,
+            *self.key,
             created=scheduled + at_step[Step.SCHEDULED],
             scheduled=scheduled,
             running=running,
-            busy=busy,
-            waiting=tuple(named),
-            vanished=tuple(
-                end for end in self._vanished.get(owner, ()) if _NAMED_WITHIN <= now - end.at < VANISHED_FOR
-            ),
-            newest=tuple(reversed(newest_first)),
+            busy=len(working),
+            waiting=_oldest_of_each_step(waiting),
+            vanished=vanished,
+            newest=tuple(self._arrivals(min(at_step[Step.ONLINE], MOST_ARRIVALS))),
             unready_nodes=tuple(sorted(nodes)),
+            age=age,
+            working=tuple(working),
+            stopped=tuple(sorted(stopped, key=lambda runner: (runner.since, runner.name))[:MOST_WAITING]),
         )
 
-    def _next_step(self, runner: EphemeralRunner, pod: RunnerPod | None, now: float) -> tuple[Step, float]:
-        """Return the step that a runner is waiting for, and since when."""
-        key = runner.namespace, runner.name
-        if pod is not None and pod.runs:
-            return Step.ONLINE, pod.container_at or now
-        if runner.has_job:
-            # Its slot is not missed until GitHub has ended its job, which a runner that exits normally has reported.
-            stopped_at = (pod.exited_at if pod else None) or self._podless_since.setdefault(key, now)
-            grace = 0.0 if pod is not None and pod.clean_exit else JOB_ENDS_AFTER
-            return Step.RUNNING if pod else Step.CREATED, stopped_at + grace
-        if pod is None:
-            # Between two attempts of a runner that crashes there is no pod, although the controller does its work.
-            return Step.RUNNING if runner.pod_failed else Step.CREATED, self._podless_since.get(key, runner.created_at)
-        if not pod.node:
-            return Step.SCHEDULED, pod.created_at or now
-        # In a crash loop, each exit is recent.
-        exited_at = pod.exited_at if pod.waiting is None else None
-        return Step.RUNNING, exited_at or pod.scheduled_at or pod.created_at or now
+    def _counted_as(self, entry: _Entry) -> RunnerState:
+        """Return a runner's state for the counts. A runner that crashes runs for a moment at each attempt."""
+        state = entry.state
+        if not self._crashes:
+            return state
+        unsettled = state.awaits is Step.ONLINE and self._now - state.since < SETTLED
+        # ARC replaces a runner after its sixth failure, and the new one has none at first.
+        starting = state.awaits is not None and state.reason in {"", CREATING} and self._now - state.since < SETTLED
+        return state._replace(phase=PENDING, reason=POD_FAILED) if unsettled or starting else state
+
+    def _arrivals(self, jobs: int) -> list[float]:
+        """Return by when the last ``jobs`` jobs had arrived, oldest first; fewer if that is unknown.
+
+        ARC creates a runner for each job, and GitHub gives the oldest job to whichever runner starts first. So the
+        queued jobs are the newest ones, whichever runners are stuck, and even if their own runners have gone.
+        """
+        if not jobs:
+            return []
+        counted = [entry for entry in self._entries if entry.state.phase != NOT_COUNTED]
+        # A dead runner was created for an earlier job, which has since run elsewhere. So may the jobs of the runners
+        # that were working at the first list, as the runners that came after those were not seen.
+        if any(entry.state.stopped and self._is_passed_over(entry) for entry in counted):
+            counted = [entry for entry in counted if entry.state.awaits is not None]
+        created = {name: at for at, name in self.history.served} | {
+            runner.name: runner.created_at for runner, _, _ in counted
+        }
+        return sorted(created.values())[-jobs:]
+
+    def _is_passed_over(self, entry: _Entry) -> bool:
+        """Return whether the job for which a stopped runner was created may have run."""
+        watched_since = self.history.served[0][0] if self.history.served else self._now
+        saw_it_fail = self.history.failing_since <= entry.runner.created_at and self._crashes
+        return entry.runner.has_job or (entry.runner.created_at < watched_since and not saw_it_fail)
 
 
-def _has_exited(pod: RunnerPod) -> bool:
-    return pod.ended or pod.exited_at is not None
+def _oldest_of_each_step(waiting: Sequence[WaitingRunner]) -> tuple[WaitingRunner, ...]:
+    at_step, named = Counter[Step](), []
+    for runner in sorted(waiting, key=lambda runner: (runner.since, runner.name)):
+        at_step[runner.awaits] += 1
+        if at_step[runner.awaits] <= MOST_WAITING:
+            named.append(runner)
+    return tuple(named)

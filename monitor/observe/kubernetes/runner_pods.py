@@ -4,15 +4,14 @@ Since Kubernetes 1.26, the component that ends a pod first sets the condition ``
 disruption conditions" in the Kubernetes docs). The kubelet sets none for a pod that exceeds its own limits.
 """
 
-from dataclasses import replace
+from collections.abc import Sequence
 from sys import intern
 from typing import NamedTuple
 
-from monitor.model.kubernetes import RUNNER_CONTAINER
-from monitor.model.losses import DEAD_CONTAINER, DEAD_NODE, LossCause
+from monitor.model.kubernetes import NO_ROOM, RUNNER_CONTAINER
+from monitor.model.losses import LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
-from monitor.observe.kubernetes.runners import Runner, pending_pod
 from monitor.system.log import clean, clean_name
 
 INTERRUPTED_WITHIN = 60.0
@@ -29,6 +28,9 @@ JOB_ENDS_AFTER = 600.0
 
 _RESTARTS_UNTIL_JOB_ENDS = 6
 """Restarts of a container that take that long: the kubelet waits 10, 20, 40, 80, 160 and 300 seconds."""
+
+_INIT_ERROR = "Init:Error"
+"""As ``kubectl get pods`` shows it."""
 
 _DISRUPTIONS = {
     "DeletionByTaintManager": LossCause.NODE_GONE,
@@ -50,11 +52,13 @@ class RunnerPod(NamedTuple):
         cause: why it ends, or will end, before its job; None if nothing disturbs it. ``since`` is when that began.
         ended: whether its runner has stopped. No kubelet reports that for a node that is gone.
         finished: whether it exited normally, and not because it was asked to stop.
-        waiting: why its runner container does not run although its phase is Running; else None.
+        reason: why its runner container does not run, with the cluster's ``message``; both may be empty.
         clean_exit: whether its runner has exited with 0; ``exited_at`` is when it exited, with any code.
         scheduled_at: when it got its ``node``; ``container_at`` is when its runner container started.
         silent_since: since when its node has not responded while the runner seems to run; else None.
-        crashed: how its runner container has failed while the pod stays Running; else None.
+        failure: which of its containers has failed, and how; empty if none has.
+        rejected: whether it has failed before any container started, as when its node refuses it.
+        restarts: of its runner container.
         job_ends_at: when GitHub will have ended the job of a runner that is silent or has crashed; else 0.
         runs: whether its runner container is running, as far as its node has reported.
     """
@@ -68,7 +72,8 @@ class RunnerPod(NamedTuple):
     since: float
     ended: bool
     finished: bool
-    waiting: Runner | None
+    reason: str
+    message: str
     uid: str
     deleting: bool
     clean_exit: bool
@@ -78,9 +83,16 @@ class RunnerPod(NamedTuple):
     container_at: float | None
     exited_at: float | None
     silent_since: float | None
-    crashed: Runner | None
+    failure: str
+    rejected: bool
+    restarts: int
     job_ends_at: float
     runs: bool = False
+
+    @property
+    def exited(self) -> bool:
+        """Whether its runner has stopped at least once."""
+        return self.ended or self.exited_at is not None
 
 
 def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
@@ -98,10 +110,14 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
     node = clean_name((source.spec.node_name if source.spec else None) or "")
     silent = state.running is not None and decode.node_lost(status)
     silent_since = _since(status, "Ready", "False") if silent else None
-    stays = status.phase == "Running" and metadata.deletion_timestamp is None and state.running is None
-    crashed = _crashed(source, exit_state, node, now) if stays else None
+    runs = state.running is not None and status.phase != "Failed"
+    reason, message = ("", "") if runs else why_not_running(status)
+    failure = _failure(status.init_container_statuses, "init container") or _failure(
+        status.container_statuses, "container"
+    )
+    restarts = container.restart_count or 0
     # Each restart overwrites when the container has exited, so the number of restarts has to tell the time.
-    crashed_at = exited_at if crashed and (container.restart_count or 0) < _RESTARTS_UNTIL_JOB_ENDS else None
+    crashed_at = exited_at if not runs and restarts < _RESTARTS_UNTIL_JOB_ENDS else None
     stopped_at = silent_since or crashed_at
     return RunnerPod(
         namespace=intern(metadata.namespace),
@@ -114,7 +130,8 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         # The kubelet reports its reason only when all containers have stopped.
         ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
         finished=clean_exit and not _may_be_interrupted(source, cause, (exited_at or now) - since),
-        waiting=_not_running(source, state, node, now) if status.phase == "Running" else None,
+        reason=reason,
+        message=message,
         uid=metadata.uid,
         deleting=metadata.deletion_timestamp is not None,
         clean_exit=clean_exit,
@@ -124,8 +141,10 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         container_at=epoch(ran.started_at) if ran else None,
         exited_at=exited_at,
         silent_since=silent_since,
-        crashed=crashed,
-        runs=state.running is not None and status.phase != "Failed",
+        failure=failure,
+        rejected=status.phase == "Failed" and ran is None and not failure,
+        restarts=restarts,
+        runs=runs,
         job_ends_at=stopped_at + JOB_ENDS_AFTER if stopped_at else 0.0,
     )
 
@@ -139,19 +158,35 @@ def _may_be_interrupted(source: api_types.Pod, cause: LossCause | None, exited_a
     return 0 <= exited_after <= INTERRUPTED_WITHIN
 
 
-def _not_running(source: api_types.Pod, state: api_types.State, node: str, now: float) -> Runner | None:
-    """Return why the runner of a pod in phase Running does not run; None if it does."""
-    if state.running is not None and source.status is not None and decode.node_lost(source.status):
-        return replace(pending_pod(source, now), reason=DEAD_NODE, message=f"node {node} is not responding")
-    return pending_pod(source, now) if state.waiting is not None else None
+def why_not_running(status: api_types.PodStatus) -> tuple[str, str]:
+    """Return the reason why a pod's containers do not run, and the cluster's message; both may be empty."""
+    if (scheduler_message := decode.unschedulable(status.conditions or [])) != "":
+        return NO_ROOM, scheduler_message
+    if status.phase != "Failed" and (failure := _failure(status.init_container_statuses, "init container")):
+        return _INIT_ERROR, failure
+    for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
+        waiting = container.state.waiting if container.state else None
+        if waiting is not None and waiting.reason and waiting.reason != "PodInitializing":
+            return clean(waiting.reason, 80), clean(waiting.message or "")
+    return clean(status.reason or "", 80), clean(status.message or "")
 
 
-def _crashed(source: api_types.Pod, exit_state: api_types.Terminated | None, node: str, now: float) -> Runner | None:
-    """Return how a runner's container has failed; None if it has not. ARC removes one that has exited with 0."""
-    if exit_state is None or not exit_state.exit_code:
-        return None
-    how = f"{clean(exit_state.reason or 'Error', 80)}, exit code {exit_state.exit_code}"
-    return replace(pending_pod(source, now), reason=DEAD_CONTAINER, message=f"{how}, on node {node}")
+def _failure(containers: Sequence[api_types.ContainerStatus] | None, kind: str) -> str:
+    """Return how the first of these containers has failed that is not running again; empty if none has.
+
+    A runner gives up when the sidecar that it needs has failed, so the earliest exit is the cause.
+    """
+    ends = []
+    for container in containers or ():
+        state = container.state or api_types.State()
+        # While the kubelet waits to restart a container, its exit is in the last state.
+        ended = (container.last_state or state).terminated if state.waiting else state.terminated
+        if ended is not None and ended.exit_code:
+            detail = f": {ended.reason}" if ended.reason and ended.reason != "Error" else ""
+            ends.append(
+                (ended.finished_at or "", f"{kind} {container.name} exited with code {ended.exit_code}{detail}")
+            )
+    return clean(min(ends)[1]) if ends else ""
 
 
 def _since(status: api_types.PodStatus, kind: str, value: str) -> float | None:

@@ -1,256 +1,213 @@
-"""Watch a cluster's runner pods, to see which jobs lose their runner, and why.
-
-Polls would miss this: a drained pod is gone within seconds, and Events name neither its job nor every cause. The pod
-has the cause, and its EphemeralRunner the job. If that was not seen yet, it is read as soon as the pod is disturbed.
-"""
+"""Give each poll the present state of a cluster's runners, from their records."""
 
 import asyncio
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Sequence
-from dataclasses import replace
-from functools import partial
+import math
+from collections import Counter, defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 
+from monitor.model.errors import Transient
+from monitor.model.fleet import Timing
 from monitor.model.github import Run
-from monitor.model.kubernetes import RUNNER_SELECTOR, RunnerSet, RunnerTrouble
-from monitor.model.losses import KEPT_FOR, LossCause, RunnerEnds, RunnerLoss
+from monitor.model.kubernetes import GitHubRunners, RunnerJobs, RunnerSet, RunnerTrouble
+from monitor.model.losses import RunnerEnds
+from monitor.model.pipeline import RunnerCensus
 from monitor.model.ports import Clock
+from monitor.model.runs import RunsAtWork
 from monitor.model.signal import Gap, UnknownCause
-from monitor.observe.kubernetes import list_reader
-from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS
-from monitor.observe.kubernetes.job_watch import JobWatch
-from monitor.observe.kubernetes.list_reader import Query, Reader
-from monitor.observe.kubernetes.runner_census import RunnerTracker
-from monitor.observe.kubernetes.runner_lives import RunnerLives
-from monitor.observe.kubernetes.runner_pods import RUNNER_PODS, RunnerPod
-from monitor.observe.kubernetes.runners import (
-    MOST_PAGES,
-    PAGE,
-    Key,
-    Recount,
-    Runner,
-    RunnerTally,
-    not_running,
-    owner_key,
-)
+from monitor.observe.kubernetes.ephemeral_runners import EphemeralRunner, Key
+from monitor.observe.kubernetes.list_reader import Part, Reader
+from monitor.observe.kubernetes.runner_census import ScaleSetRunners
+from monitor.observe.kubernetes.runner_feed import PART, RunnerFeed
+from monitor.observe.kubernetes.runner_record import RunnerRecord
+from monitor.observe.kubernetes.runner_troubles import TroubleReader
 from monitor.observe.kubernetes.transport import KubeTransport
-from monitor.observe.kubernetes.watch import MOST_NAMESPACES, Watch
-
-PART = "runner_ends"
+from monitor.observe.kubernetes.watch import MOST_NAMESPACES
 
 NOT_WATCHED = "jobs that lose their runner may not be noticed"
 
-MOST_KEPT = 500
-"""Most losses that are kept per scale set."""
-
-_FIRST_WAIT = 2.0
-"""Seconds that the first poll waits for the list, for commands that poll only once."""
-
-_PODS = Query(PART, list_reader.PODS, RUNNER_PODS, {"labelSelector": RUNNER_SELECTOR}, PAGE, MOST_PAGES)
+_LIST_WAIT = 2.0
+"""Seconds that each poll but the first waits for a list. A long one goes on in the background, for the next poll."""
 
 
-class _Pods:
-    """The runner pods of one namespace; implements ``watch.Receiver``.
+@dataclass(frozen=True, slots=True)
+class RunnerReading:
+    """What a poll reports of a cluster's runners; the attributes are as in ``ClusterObservation``.
 
     Attributes:
-        waiting: the pods that are Running while their runner container is not.
+        runners: by namespace and name of their scale set; empty if the records are not current.
     """
 
-    def __init__(
-        self,
-        transport: KubeTransport,
-        clock: Clock,
-        namespace: str,
-        lives: RunnerLives | None,
-        count: Callable[[RunnerPod, Run | None, RunnerLives | None], None],
-        tracker: RunnerTracker | None,
-    ) -> None:
-        self._tracker = tracker
-        self.watch = Watch(transport, clock, _PODS, namespace, self)
-        self.namespace = namespace
-        self.waiting: dict[Key, RunnerPod] = {}
-        self._lives = lives
-        self._count = count
-        self._runs: dict[Key, Run] = {}  # of each disturbed runner that had a job
-        self._counted: set[Key] = set()  # runners whose end was counted, while their pods exist
-        self._removed: set[Key] = set()  # runners that were deleted while they ran, as ARC does with idle ones
-        if lives is not None:
-            lives.pods_watched = lambda: self.watch.failure is None and bool(self.watch.version)
-
-    async def listed(self, items: Sequence[RunnerPod]) -> None:
-        present = {(pod.namespace, pod.name) for pod in items}
-        self._runs = {key: run for key, run in self._runs.items() if key in present}
-        self._counted &= present
-        self._removed &= present
-        self.waiting.clear()
-        if self._tracker is not None:
-            self._tracker.replace_pods(self.namespace, items)
-        for pod in items:
-            await self.changed(pod, deleted=False, prompt=False)
-        if self._lives is not None:
-            self._lives.keep_pods(present)
-
-    async def changed(self, item: RunnerPod, *, deleted: bool, prompt: bool) -> None:
-        key = item.namespace, item.name
-        if self._lives is not None:
-            self._lives.see_pod(item, deleted=deleted, prompt=prompt)
-        if self._tracker is not None:
-            self._tracker.see_pod(item, deleted=deleted)
-        self.waiting.pop(key, None)
-        if (item.waiting or item.crashed) and not deleted:
-            self.waiting[key] = item
-        if item.started and key not in self._counted:
-            if (item.cause or item.crashed) and key not in self._runs and (run := await self._run_of(item)):
-                self._runs[key] = run
-            if item.deleting and item.exited_at is None:
-                self._removed.add(key)
-            if item.ended or deleted:
-                self._counted.add(key)
-                # The end of an idle runner is no sign that jobs end normally.
-                if item.cause is not None or key not in self._removed:
-                    self._count(item, self._runs.get(key), self._lives)
-        if deleted:
-            self._counted.discard(key)
-            self._removed.discard(key)
-            self._runs.pop(key, None)
-
-    def missing(self, now: float, working: Collection[str]) -> Iterator[tuple[Key, Runner]]:
-        """Yield the runners that ARC counts as running and that can't take a job; ``now`` is by the cluster's clock.
-
-        Until GitHub ends the job of a dead runner, ARC wants a runner for that job, and no other job lacks one. That
-        takes ten minutes, or longer for the runners in ``working``.
-        """
-        for key, pod in self.waiting.items() if self.watch.version else ():
-            died_in_job = pod.crashed is not None and key in self._runs
-            dead = died_in_job or pod.silent_since is not None
-            if dead and (now < pod.job_ends_at or pod.name in working):
-                continue
-            if (runner := pod.crashed if died_in_job else pod.waiting) is not None:
-                yield key, runner
-
-    async def _run_of(self, pod: RunnerPod) -> Run | None:
-        """Return the run of a runner's job; None if it has none, or is gone."""
-        if self._lives is not None and (run := self._lives.run_of((pod.namespace, pod.name))):
-            return run
-        query = Query(PART, list_reader.RUNNERS, EPHEMERAL_RUNNERS, {"fieldSelector": f"metadata.name={pod.name}"})
-        found = (await self.watch.reader().part(query, (pod.namespace,))).items
-        return found[0].run if found else None
+    sets: Part[RunnerSet]
+    troubles: tuple[RunnerTrouble, ...] | None = None
+    jobs: tuple[RunnerJobs, ...] | None = None
+    census: tuple[RunnerCensus, ...] | None = None
+    ends: tuple[RunnerEnds, ...] = ()
+    gaps: tuple[Gap, ...] = ()
+    runners: Mapping[Key, ScaleSetRunners] = field(default_factory=dict)
 
 
 class RunnerWatch:
-    """Watches the runner pods in some namespaces (empty: in all) for as long as polls find runners.
+    """Follows the runners in some namespaces (empty: in all). Without ``watch``, it lists them when it is asked.
 
-    With ``jobs``, which gets the pods too, it always watches: a short job can come and go between two polls.
-
-    Attributes:
-        working: names of the runners on lost nodes whose job GitHub still shows as running.
+    ``skew`` returns our clock minus the cluster's.
     """
 
     def __init__(
         self,
         transport: KubeTransport,
         clock: Clock,
+        timing: Timing,
         namespaces: Sequence[str],
-        jobs: JobWatch | None = None,
-        tracker: RunnerTracker | None = None,
+        skew: Callable[[], float],
+        *,
+        watch: bool,
     ) -> None:
-        self._namespaces = [
-            _Pods(transport, clock, name, jobs.lives_in(name) if jobs else None, self._count, tracker)
-            for name in namespaces[:MOST_NAMESPACES] or ("",)
+        self.feeds = [
+            RunnerFeed(transport, clock, timing, name, skew, may_watch=watch and number < MOST_NAMESPACES)
+            for number, name in enumerate(namespaces or ("",))
         ]
-        if jobs is not None:
-            for pods in self._namespaces:
-                pods.watch.deleted_earlier = partial(self._count_earlier, jobs.lives_in(pods.namespace))
-        self._jobs = jobs
-        self._unwatched = len(namespaces) - MOST_NAMESPACES
-        self._ends: dict[Key, RunnerEnds] = {}
-        self.working: Collection[str] = ()
+        self._watch = watch
+        self._clock = clock
+        self._skew = skew
+        self._poll = timing.poll
+        self._troubles = TroubleReader(timing)
+        self._in_doubt = False
+        self._polled = False
 
-    @property
-    def current(self) -> bool:
-        """Whether the pods of all namespaces are being followed."""
-        return self._unwatched <= 0 and all(pods.watch.live for pods in self._namespaces)
+    async def poll(self, reader: Reader, sets: Part[RunnerSet], github: GitHubRunners) -> RunnerReading:
+        """Return the runners, and the EphemeralRunnerSets with their counts. Never raises.
 
-    async def poll(self, reader: Reader, sets: tuple[RunnerSet, ...], cluster_now: float) -> Recount:
-        """Keep the watches running, and count a runner as pending while its container does not run. Never raises."""
-        now = reader.clock.now()
-        installed = {(one.namespace, one.scale_set) for one in sets}
-        self._ends = {key: ends for key, ends in self._ends.items() if ends.losses or key in installed}
-        has_runners = any(one.desired or one.running for one in sets)
-        for pods in self._namespaces:
-            if (has_runners or self._jobs is not None) and not pods.watch.pausing:
-                pods.watch.keep_running()
-        if not has_runners:
-            return Recount(sets)
-        await self._first_lists()
-        waiting: dict[Key, list[Runner]] = defaultdict(list)
-        for pods in self._namespaces:
-            for key, runner in pods.missing(cluster_now, self.working):
-                waiting[owner_key(*key)].append(runner)
-        if not waiting:
-            return Recount(sets, (), self._gaps())
-        troubles: list[RunnerTrouble] = []
-        for one in sets:
-            troubles += RunnerTally(waiting[one.namespace, one.name]).troubles(one.namespace, one.scale_set)
-        corrected = (not_running(one, waiting[one.namespace, one.name], now) for one in sets)
-        return Recount(tuple(corrected), tuple(troubles), self._gaps())
+        If the runners can't be read, ARC's own counts are all there is. ARC 0.15.0 removed them (ARC#4557).
+        """
+        # What is known outlasts a failed poll. Otherwise a cold start would show no progress for a while after it.
+        if sets.items is None:
+            return RunnerReading(sets, ends=self._ends(None))
+        in_use = [own for own in sets.items if own.desired or own.current or own.failed or own.phase == "Outdated"]
+        if not in_use and not self._watch:
+            return RunnerReading(replace(sets, items=_without_runners(sets.items)), census=())
+        await self._refresh(reader, self._list_interval(in_use), patient=not self._polled)
+        self._polled = True
+        ends, gaps = self._ends({(own.namespace, own.scale_set) for own in sets.items}), self._not_watched()
+        if (age := max(feed.age for feed in self.feeds)) <= 2 * self._poll:
+            return replace(await self._reading(reader, sets, github, age), ends=ends, gaps=gaps)
+        failure = next(filter(None, (feed.failure() for feed in self.feeds)), None)
+        if failure is not None and not all(own.counted for own in in_use):
+            return RunnerReading(Part.missing("runner_sets", failure), ends=ends)
+        gaps = (failure.gap(PART),) if failure and in_use else gaps
+        return RunnerReading(replace(sets, items=_without_runners(sets.items)), ends=ends, gaps=gaps)
 
-    def ends(self, now: float) -> tuple[RunnerEnds, ...]:
-        """Return the scale sets that have recently lost a runner or had a large run; ``now`` is the cluster's time."""
-        for key, ends in self._ends.items():
-            if ends.losses and now - ends.losses[0].at > KEPT_FOR:
-                self._ends[key] = replace(ends, losses=tuple(loss for loss in ends.losses if now - loss.at <= KEPT_FOR))
-        reported = {key: ends for key, ends in self._ends.items() if ends.losses}
-        for key, runs in self._jobs.largest_runs().items() if self._jobs else ():
-            reported[key] = replace(reported.get(key) or RunnerEnds(*key), runs=runs)
-        return tuple(reported.values())
+    async def runs(self, reader: Reader) -> RunsAtWork:
+        """Return the runs that have a job on a runner. The cluster knows nothing of a job that has no runner yet.
+
+        Raises:
+            Transient: they can't be read completely.
+        """
+        await self._refresh(reader, 0.0, patient=True)
+        runs: dict[Key, set[Run]] = defaultdict(set)
+        for feed in self.feeds:
+            if not feed.runners.live and (feed.runners.error is not None or feed.runners.age > self._poll):
+                failure = feed.runners.error
+                raise Transient(failure.reason, cause=failure.cause) if failure else Transient("can't list runners")
+            for runner, _ in feed.records.existing():
+                if runner.run is not None and not runner.done:
+                    runs[runner.namespace, runner.scale_set].add(runner.run)
+        return {key: frozenset(own) for key, own in runs.items()}
 
     async def close(self) -> None:
         """Stop the watches."""
-        for pods in self._namespaces:
-            await pods.watch.close()
+        for feed in self.feeds:
+            await feed.close()
 
-    async def _first_lists(self) -> None:
-        try:
-            async with asyncio.timeout(_FIRST_WAIT):
-                for pods in self._namespaces:
-                    await pods.watch.tried.wait()
-        except TimeoutError:
-            for pods in self._namespaces:
-                pods.watch.tried.set()
+    def _list_interval(self, in_use: Sequence[RunnerSet]) -> float:
+        """Return the longest time in seconds between two lists, where there is no watch."""
+        if not self._watch:
+            return 0.0
+        if not all(own.counted for own in in_use):
+            return self._poll
+        return 2 * self._poll if any(own.desired > own.running for own in in_use) else math.inf
 
-    def _gaps(self) -> tuple[Gap, ...]:
+    async def _refresh(self, reader: Reader, within: float, *, patient: bool) -> None:
+        """Bring the records up to date; ``patient`` waits for a list until the reader's deadline."""
+        watches = [watch for feed in self.feeds for watch in (feed.runners, feed.pods)]
+        # A connection that was silently dropped would show runners that never start.
+        for watch in watches if self._in_doubt else ():
+            await watch.reconnect_if_silent(2 * self._poll)
+        for feed in self.feeds:
+            feed.refresh(within)
+        limit = reader.limit
+        if self._watch and not patient:
+            limit = min(limit, asyncio.get_running_loop().time() + _LIST_WAIT)
+        with suppress(TimeoutError):
+            async with asyncio.timeout_at(limit):
+                for watch in watches:
+                    await watch.tried.wait()
+        await asyncio.sleep(0)  # so that a watch that has just been opened delivers what it had missed
+
+    async def _reading(self, reader: Reader, sets: Part[RunnerSet], github: GitHubRunners, age: float) -> RunnerReading:
+        at, wanted, owners = self._clock.now(), Counter[Key](), Counter[Key]()
+        for own in sets.items or ():
+            wanted[own.namespace, own.scale_set] += own.desired
+            owners[own.namespace, own.scale_set] += 1
+        runners, jobs = dict[Key, ScaleSetRunners](), list[RunnerJobs]()
+        for feed in self.feeds:
+            found = _by_scale_set(feed, wanted, github, at - self._skew())
+            jobs += (own.jobs(complete=feed.records.pods_watched()) for _, own in sorted(found.items()))
+            runners |= found
+        counted = tuple(
+            runners[key].counted(own, at, only_set=owners[key] == 1)
+            if (key := (own.namespace, own.scale_set)) in runners
+            else _empty(own)
+            for own in sets.items or ()
+        )
+        self._in_doubt = any(wanted[own.namespace, own.scale_set] > own.busy for own in jobs)
+        troubles = await self._troubles.poll(reader, counted, runners, at - self._skew())
+        census = tuple(filter(None, (own.census(age) for _, own in sorted(runners.items()))))
+        return RunnerReading(replace(sets, items=counted), troubles, tuple(jobs), census, runners=runners)
+
+    def _ends(self, installed: set[Key] | None) -> tuple[RunnerEnds, ...]:
+        """Return the scale sets that have recently lost a runner or had a large run."""
+        reported: dict[Key, RunnerEnds] = {}
+        for feed in self.feeds:
+            known = feed.records.histories.keys() if installed is None else installed
+            reported |= feed.losses.recent(known, self._clock.now() - self._skew())
+            for key, runs in feed.runs.largest().items():
+                reported[key] = replace(reported.get(key) or RunnerEnds(*key), runs=runs)
+        return tuple(reported.values())
+
+    def _not_watched(self) -> tuple[Gap, ...]:
         """Return what is not watched. Roles of older versions may lack the permission, which is not an error."""
-        reasons = [pods.watch.failure.reason for pods in self._namespaces if pods.watch.failure is not None]
-        if self._unwatched > 0:
+        reasons = [feed.pods.failure.reason for feed in self.feeds if feed.may_watch and feed.pods.failure is not None]
+        if self._watch and len(self.feeds) > MOST_NAMESPACES:
             reasons.append(f"only the first {MOST_NAMESPACES} runner_namespaces are watched")
-        return tuple(Gap(PART, f"{NOT_WATCHED}: {reason}", UnknownCause.STALE) for reason in reasons[:1])
+        return tuple(Gap("runner_ends", f"{NOT_WATCHED}: {reason}", UnknownCause.STALE) for reason in reasons[:1])
 
-    def _count_earlier(self, lives: RunnerLives, pod: RunnerPod) -> None:
-        """Count the end of a pod that was deleted before the first list."""
-        if not lives.see_earlier_pod(pod):
-            return
-        # If an older pod of this runner was evicted, that was before the runner got its job.
-        key = pod.namespace, pod.scale_set
-        if (ends := self._ends.get(key)) is not None:
-            self._ends[key] = replace(ends, losses=tuple(loss for loss in ends.losses if loss.runner != pod.name))
-        if pod.started:
-            self._count(pod, lives.run_of((pod.namespace, pod.name)), lives)
 
-    def _count(self, pod: RunnerPod, run: Run | None, lives: RunnerLives | None) -> None:
-        key = pod.namespace, pod.scale_set
-        ends = self._ends.get(key) or RunnerEnds(*key)
-        self._ends[key] = replace(ends, total=ends.total + 1)
-        if pod.cause is None or pod.finished:
-            return
-        if run is not None:
-            self._add_loss(pod, pod.cause, ends.total + 1, run)
-        # The listener names a runner's job some seconds after its start, and the pod may be gone by then.
-        elif lives is not None:
-            lives.await_run((pod.namespace, pod.name), partial(self._add_loss, pod, pod.cause, ends.total + 1))
+def _by_scale_set(
+    feed: RunnerFeed, wanted: Mapping[Key, int], github: GitHubRunners, now: float
+) -> dict[Key, ScaleSetRunners]:
+    """Return the runners of each scale set that has, wants or had some, and forget those that are not installed."""
+    existing: dict[Key, list[tuple[EphemeralRunner, RunnerRecord]]] = defaultdict(list)
+    for runner, record in feed.records.existing():
+        existing[runner.namespace, runner.scale_set].append((runner, record))
+    histories = feed.records.histories
+    for key in histories.keys() - existing.keys() - wanted.keys():
+        del histories[key]
+    asking = (key for key, number in wanted.items() if number and feed.namespace in {"", key[0]})
+    found = {}
+    for key in {*existing, *histories, *asking}:
+        histories[key].see_demand(wanted.get(key, 0), now, names_missed=not feed.runners_watched)
+        found[key] = ScaleSetRunners(key, existing.get(key, ()), histories[key], github, now)
+    return found
 
-    def _add_loss(self, pod: RunnerPod, cause: LossCause, ordinal: int, run: Run) -> None:
-        key = pod.namespace, pod.scale_set
-        ends = self._ends.get(key) or RunnerEnds(*key, ordinal)
-        new = RunnerLoss(pod.name, pod.since, cause, *run, ordinal, clean_exit=pod.clean_exit)
-        losses = (*ends.losses[1 - MOST_KEPT :], new)
-        self._ends[key] = replace(ends, losses=tuple(sorted(losses, key=lambda loss: loss.ordinal)))
+
+def _empty(runner_set: RunnerSet) -> RunnerSet:
+    if runner_set.counted and not (runner_set.current or runner_set.running or runner_set.failed):
+        return runner_set
+    return replace(runner_set, current=0, pending=0, running=0, failed=0, counted=True)
+
+
+def _without_runners(sets: Sequence[RunnerSet]) -> tuple[RunnerSet, ...]:
+    """Return the sets with ARC's own counts. One that has none wants no runner."""
+    return tuple(own if own.counted else _empty(own) for own in sets)

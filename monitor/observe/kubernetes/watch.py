@@ -3,8 +3,8 @@
 import asyncio
 import math
 import sys
-from collections.abc import Callable, Sequence
-from typing import Generic, Protocol, TypeVar
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Generic, TypeVar
 
 from monitor.model.ports import Clock
 from monitor.model.signal import Answer, UnknownCause
@@ -29,17 +29,6 @@ _LONG_BREAK, _CATCHES_UP_WITHIN = 30.0, 5.0
 """After a break of that many seconds, the changes that arrive in the first seconds may have happened long before."""
 
 T = TypeVar("T", bound=Versioned)
-T_contra = TypeVar("T_contra", contravariant=True)
-
-
-class Receiver(Protocol[T_contra]):
-    """Gets the objects of a ``Watch``."""
-
-    async def listed(self, items: Sequence[T_contra]) -> None:
-        """Process all objects that exist. Changes since ``Watch.known_until`` were not reported."""
-
-    async def changed(self, item: T_contra, *, deleted: bool, prompt: bool) -> None:
-        """Process one state of an object; ``prompt`` is whether the change has just happened."""
 
 
 class _Listed(Generic[T]):
@@ -57,22 +46,40 @@ class _Listed(Generic[T]):
 class Watch(Generic[T]):
     """Runs in a task of its own, which ends after an error or ``WATCH_TIME`` after the last ``keep_running``.
 
+    Args:
+        transport: of the cluster.
+        clock: current time.
+        query: the objects to follow.
+        namespace: empty for all.
+        on_list: gets all objects that exist. Changes since ``known_until`` were not reported.
+        on_change: gets one state of an object, whether it was deleted, and whether the change has just happened.
+
     Attributes:
         version: resource version up to which all changes are known; empty if the objects have to be listed.
         live: whether a stream is open. Otherwise, changes are known up to the time ``known_until``.
         failure: why the last list or watch was refused, and ``failed_at`` when.
-        tried: set once the first attempt to watch has succeeded or failed.
+        error: why the last attempt ended, whatever the reason; None once a list or a watch has succeeded.
+        tried: set once the newest attempt to watch or to list has succeeded or failed.
         deleted_earlier: if set, it gets the last state of the objects that were deleted shortly before the first list.
     """
 
     def __init__(
-        self, transport: KubeTransport, clock: Clock, query: Query[T], namespace: str, receiver: Receiver[T]
+        self,
+        transport: KubeTransport,
+        clock: Clock,
+        query: Query[T],
+        namespace: str,
+        on_list: Callable[[Sequence[T]], Awaitable[None]],
+        on_change: Callable[[T, bool, bool], Awaitable[None]],
     ) -> None:
         self._transport = transport
         self._clock = clock
         self._query = query
         self._namespace = namespace
-        self._receiver = receiver
+        self._on_list = on_list
+        self._on_change = on_change
+        self._listed = False
+        self._heard_at = -math.inf
         self._task: asyncio.Task[None] | None = None
         self._needed_at = -math.inf
         self._first_version = ""
@@ -81,7 +88,9 @@ class Watch(Generic[T]):
         self.known_until = clock.now()
         self.failure: Failure | None = None
         self.failed_at = -math.inf
+        self.error: Failure | None = None
         self.tried = asyncio.Event()
+        self.tried.set()
         self.deleted_earlier: Callable[[T], None] | None = None
         self._looking_back: asyncio.Task[None] | None = None
 
@@ -89,7 +98,21 @@ class Watch(Generic[T]):
         """Start the task unless it runs. With ``list_only``, it lists the objects once and does not watch them."""
         self._needed_at = self._clock.now()
         if self._task is None or self._task.done():
+            self.tried.clear()
             self._task = asyncio.create_task(self._follow(list_only=list_only))
+
+    async def reconnect_if_silent(self, seconds: float) -> None:
+        """End a stream that has delivered nothing for so long. ``keep_running`` continues it from the same version."""
+        if self.live and self._task is not None and self._clock.now() - self._heard_at >= seconds:
+            self._task.cancel()
+            await asyncio.wait([self._task])
+
+    @property
+    def age(self) -> float:
+        """Seconds since the objects were last known; 0 while they are watched, and infinite before the first list."""
+        if not self._listed:
+            return math.inf
+        return 0.0 if self.live else self._clock.now() - self.known_until
 
     @property
     def pausing(self) -> bool:
@@ -112,6 +135,7 @@ class Watch(Generic[T]):
             failure = await (self._list() if list_only else self._list_and_watch())
         except Exception as error:  # noqa: BLE001 - a probe never raises; what is unexpected is logged with its traceback
             failure = of_error(error)
+        self.error = failure or self.error
         self.tried.set()
         # The polls report whether the API server responds. After that, the watch can continue where it was.
         if failure is not None and failure.answer is not Answer.UNREACHABLE:
@@ -134,7 +158,8 @@ class Watch(Generic[T]):
         listed = await self.reader().fold(self._query, self._namespace, _Listed[T])
         if isinstance(listed, Failure):
             return listed
-        await self._receiver.listed(listed.items)
+        await self._on_list(listed.items)
+        self._listed, self.error = True, None
         self.version, self.known_until = listed.version, self._clock.now()
         self._first_version = self._first_version or listed.version
         return None
@@ -164,7 +189,7 @@ class Watch(Generic[T]):
             ):
                 if stream.status != 200:
                     return of_status(stream.answer, resource.right(self._namespace, "watch"))
-                self.failure, self.live = None, True
+                self.failure, self.error, self.live, self._heard_at = None, None, True, opened_at
                 self.tried.set()
                 self._look_back()
                 async for line in stream.lines:
@@ -175,8 +200,8 @@ class Watch(Generic[T]):
                         break
                     if change.pod is not None:
                         deleted = change.kind == "DELETED"
-                        await self._receiver.changed(change.pod, deleted=deleted, prompt=now >= prompt_from)
-                        self.version, self.known_until = change.pod.version, now
+                        await self._on_change(change.pod, deleted, now >= prompt_from)
+                        self.version, self.known_until, self._heard_at = change.pod.version, now, now
         except decode.Unreadable as error:
             return unknown(UnknownCause.UNREADABLE, str(error))
         except TimeoutError:

@@ -31,7 +31,7 @@ async def gather(settings: Settings, clock: Clock, seams: Seams) -> Facts:
     timing = settings.fleet.timing
     transports = {name: seams.kube(access, timing) for name, access in settings.clusters.items()}
     probes = {
-        name: KubernetesProbe(access, transports[name], clock, timing, watch_runners=True)
+        name: KubernetesProbe(access, transports[name], clock, timing, watch=True)
         for name, access in settings.clusters.items()
     }
     read = (

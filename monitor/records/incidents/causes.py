@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from monitor.assess import RULES
 from monitor.assess.diagnosis import main_cause
+from monitor.assess.runner_causes import DEAD_RUNNERS
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import JOBS_FAIL, Cause, PoolJobs
@@ -86,8 +87,9 @@ def stored_cause(finding: Finding | None, status: Status) -> Cause:
     if shared := _shared_problem(finding, status):
         title, sentence = finding_title(shared), f"{shared.summary or shared.sentence} {sentence}"
     backlog = status.assessment.flows.get(finding.subject.name, UNKNOWN_FLOW).backlog
+    doubted = backlog is not None and backlog.doubted
     detail = COLD_START if backlog and backlog.progressing else (shared or finding).cause
-    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at, detail, finding.counts)
+    return Cause(finding.code, title, one_line(sentence)[:_LONGEST], wide, status.at, detail, finding.counts, doubted)
 
 
 def _shared_problem(finding: Finding, status: Status) -> Finding | None:
@@ -102,7 +104,8 @@ def _shared_problem(finding: Finding, status: Status) -> Finding | None:
 def is_same(cause: Cause, other: Cause) -> bool:
     """Return whether two causes are one problem, which may have spread to further clusters or left them."""
     spread = bool(cause.detail) and _SAME_FAULT in {cause.code, other.code}
-    return cause.detail == other.detail and (cause.code == other.code or spread)
+    # Jobs behind dead runners wait now for longer and now for shorter, and their finding's code changes with that.
+    return cause.detail == other.detail and (cause.code == other.code or spread or cause.detail == DEAD_RUNNERS)
 
 
 def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
@@ -114,6 +117,8 @@ def newer_cause(known: Cause, finding: Finding | None, status: Status) -> Cause:
     if finding is None:
         return known
     seen = stored_cause(finding, status)
+    if known.detail == seen.detail == DEAD_RUNNERS:
+        return replace(seen, code=known.code, title=known.title)
     if known.code in SYMPTOMS or is_same(seen, known):
         return seen
     if Trait.AFTEREFFECT in finding.traits:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from monitor.assess.runner_causes import DEAD_RUNNERS
 from monitor.model.fleet import Member
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.member_name import MemberName
@@ -77,6 +78,8 @@ def _present_finding(cause: Cause, verdicts: Sequence[Verdict]) -> Finding | Non
     unreachable turns out to be down. What a single scale set shows while its cluster returns does not replace that.
     """
     findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
+    if cause.detail == DEAD_RUNNERS and (dead := next((one for one in findings if one.cause == DEAD_RUNNERS), None)):
+        return dead
     findings = [finding for finding in findings if finding.code not in SYMPTOMS]
     if same := next((finding for finding in findings if finding.code == cause.code), None):
         return same

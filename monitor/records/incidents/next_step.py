@@ -4,11 +4,13 @@ from collections.abc import Collection, Sequence
 
 from monitor.decide.manual import joint_remedy
 from monitor.model.fleet import Mode
-from monitor.model.records import UnfinishedJob
+from monitor.model.records import PoolCause, UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.records.incidents.causes import Harm
 from monitor.records.wording import kind_name, opening_step
+
+_MOST_CAUSES = 5
 
 
 def next_step(status: Status, harms: Sequence[Harm]) -> str:
@@ -33,6 +35,25 @@ def next_step(status: Status, harms: Sequence[Harm]) -> str:
     )
 
 
+def pool_causes(harms: Sequence[Harm], first: Harm) -> tuple[PoolCause, ...]:
+    """Return each cause with its pools and its step, that of ``first`` first; nothing if they all have the same one."""
+    by_cause: dict[tuple[str, int], list[Harm]] = {}
+    for harm in sorted(harms, key=lambda harm: (harm is not first, harm.pool.name)):
+        # Only the cluster's own messages prove that two causes differ. Otherwise one pool may just be ahead.
+        if harm.finding is not None and harm.finding.variant:
+            by_cause.setdefault((harm.cause.detail, harm.finding.variant), []).append(harm)
+    if len(by_cause) < 2:
+        return ()
+    return tuple(
+        PoolCause(
+            tuple(harm.pool.name for harm in own),
+            own[0].cause.sentence,
+            first_step(own[0].finding.hints if own[0].finding else ()),
+        )
+        for own in list(by_cause.values())[:_MOST_CAUSES]
+    )
+
+
 def rerun_step(jobs: Collection[UnfinishedJob]) -> str:
     """Return how to re-run stranded and lost jobs with the present configuration; empty if the daemon does it."""
     manual = [job for job in jobs if not (job.found and job.found.automatic)]
@@ -51,11 +72,10 @@ def rerun_step(jobs: Collection[UnfinishedJob]) -> str:
 
 
 def first_step(hints: Sequence[str]) -> str:
-    """Return the first advice in a finding's hints, or else its first command; commands are in backticks."""
+    """Return the first of a finding's hints, with the command that it introduces; commands are in backticks."""
     if not hints:
         return ""
-    index = next((index for index, hint in enumerate(hints) if not is_command(hint)), None)
-    if index is None:
-        return f"See the details: `{one_line(hints[0])}`"
-    advice, *rest = map(one_line, hints[index:])
-    return f"{advice} `{rest[0]}`" if advice.endswith(":") and rest else advice
+    first, *rest = map(one_line, hints)
+    if is_command(hints[0]):
+        return f"To investigate, run: `{first}`"
+    return f"{first} `{rest[0]}`" if first.endswith(":") and rest else first

@@ -92,7 +92,9 @@ def _late_jobs(status: Status, harm: Harm) -> int:
     # A restart of the API server hides the progress of a cold start.
     verdicts = (status.assessment.member(member.name) for member in harm.members)
     restarting = all(one.seen is Health.BLIND and status.at - one.seen_since < RESTART_TAKES for one in verdicts)
-    return 0 if restarting or waits_for_capacity(status, harm.jobs) else len(harm.jobs.older_than(LATE, status.at))
+    if restarting or harm.cause.doubted or waits_for_capacity(status, harm.jobs):
+        return 0
+    return len(harm.jobs.older_than(LATE, status.at))
 
 
 def _full_beside_closed(status: Status, harm: Harm) -> bool:

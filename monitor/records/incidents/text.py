@@ -36,6 +36,8 @@ def incident_title(incident: JobIncident) -> str:
         return _counted(incident, impact.delayed, f"delayed{lost}")
     if impact.lost:
         return _counted(incident, impact.lost, "lost")
+    if incident.cause.doubted:
+        return f"{pools} jobs may {'be' if ongoing else 'have been'} stuck{where}"
     return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
 
 
@@ -56,8 +58,19 @@ def _place(incident: JobIncident) -> str:
     return f" in {some_names(queued_in if moved else incident.clusters)}"
 
 
+def cause_lines(incident: JobIncident) -> list[str]:
+    """Return a line for each different cause. The first has the incident's step, and the others their own."""
+    if not incident.pool_causes:
+        return [cause_sentence(incident)]
+    first, *others = incident.pool_causes
+    further = (f"{some_names(cause.pools)}: {cause.sentence} {cause.step}".rstrip() for cause in others)
+    return [f"{some_names(first.pools)}: {first.sentence}", *further]
+
+
 def cause_sentence(incident: JobIncident) -> str:
     """Return the cause in whole sentences. One that is no longer visible is not described as the present state."""
+    if incident.pool_causes:
+        return " ".join(f"{some_names(cause.pools)}: {cause.sentence}" for cause in incident.pool_causes)
     cause = incident.cause
     if not cause.code:
         return "The cause is unknown." if incident.resolved else CAUSE_UNKNOWN

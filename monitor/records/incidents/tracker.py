@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 
 from monitor.model.fleet import Member
-from monitor.model.flow import UNKNOWN_FLOW, WAITS
+from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow
 from monitor.model.github import Run
 from monitor.model.losses import LossCounts, confirmed, count_losses
 from monitor.model.records import (
@@ -35,7 +35,7 @@ from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, S
 from monitor.model.text import DAY, listed
 from monitor.records.incidents.causes import ALL_BUSY, COLD_START, SYMPTOMS, Harm, harm_of, is_same, newer_cause
 from monitor.records.incidents.mitigation import with_confirmed_cause, with_present_cause
-from monitor.records.incidents.next_step import next_step
+from monitor.records.incidents.next_step import next_step, pool_causes
 from monitor.records.incidents.onset import Delays, Onsets
 from monitor.records.incidents.paging import with_urgency
 from monitor.records.queue.readings import BEHIND
@@ -174,7 +174,7 @@ class IncidentTracker:
         if own:
             return with_confirmed_cause(_ongoing(advanced, own, status), members, status)
         state = _quiet_state(pools, self._clear_since)
-        advanced = replace(advanced, state=state, next_step=_quiet_step(state, pools, jobs, status))
+        advanced = replace(advanced, state=state, next_step=_quiet_step(state, pools, jobs, status), pool_causes=())
         if advanced.jobs_wait:
             return with_confirmed_cause(advanced, members, status)
         advanced = with_present_cause(advanced, members, lost, status)
@@ -289,6 +289,7 @@ def _ongoing(incident: JobIncident, harms: Sequence[Harm], status: Status) -> Jo
         clusters=_with(incident.clusters, clusters),
         cause=newer_cause(incident.cause, worst.finding, status),
         next_step=next_step(status, harms),
+        pool_causes=pool_causes(harms, worst),
         cause_remains=False,
     )
 
@@ -359,8 +360,13 @@ def _can_tell(status: Status, name: str, jobs: PoolJobs) -> bool:
     opened = open_clusters(assessment, pool, status.pools.get(name))
     in_use = (member for member in pool.members if member.cluster in opened and member.name not in jobs.bypassed)
     flows = (assessment.flows.get(member.name) for member in in_use)
-    unclear = any(flow is None or flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows)
+    unclear = any(flow is None or _may_be_stopped(flow) for flow in flows)
     return bool(opened) and not unclear and not any(name in switch.pools for switch in status.running)
+
+
+def _may_be_stopped(flow: Flow) -> bool:
+    """Return whether a member starts no jobs, or has some and has not started one since it stalled."""
+    return flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} or (flow.untested and flow.untaken > 0)
 
 
 def _still_delayed(jobs: PoolJobs, now: float) -> bool:

@@ -1,14 +1,20 @@
 """Public reports of ARC's users, rebuilt: the daemon, ``explain`` and ``check`` each show the cause or its step."""
 
 import json
+import math
 import re
 from dataclasses import replace
+from functools import partial
 
 import pytest
+from support.e2e.field import Field
 from support.e2e.installation import MINUTE, Installation, address_of
+from support.e2e.installations import QUICK_START, TOKEN
 from support.web import tls_cert
 
+from monitor.model.job_log import JobFilter
 from monitor.model.urls import JobAddress
+from monitor.records.job_log.reader import JobLog
 from monitor.sim import kube_objects
 from monitor.sim.cluster import Certificate
 from monitor.sim.listener import Listener
@@ -280,3 +286,242 @@ async def test_explain_of_a_pool_shows_a_gap_before_it_is_a_finding(site, monkey
     shown = page(text(answer(document(site.rig.status), "linux")), 80).plain
     assert "3 runners requested, 3 created, 3 scheduled, 3 running, 2 online, 1 busy\n" in shown
     assert "offline on GitHub" in " ".join(shown.split())
+
+
+# What users meet in the quick start, and with a token: Slack, the headline, ``explain`` and ``check``.
+
+DELETES_RUNNERS = r"delete ephemeralrunners?\b"
+SHOWS_RUNNER_LOG = r"kubectl[^`$]* logs [^`$]*(-runner-|ephemeral-runner|component=runner\b(?!-))"
+
+
+@pytest.fixture(params=[QUICK_START, TOKEN])
+def installation(request):
+    return request.param
+
+
+@pytest.fixture
+def field(tmp_path, installation):
+    """Return a function that builds the cluster and the daemon."""
+    return partial(Field, tmp_path, installation)
+
+
+def names_all(told, runners):
+    assert runners
+    for runner in runners:
+        told.all_say(rf"{DELETES_RUNNERS}[^`$]* {runner.name}\b")
+
+
+async def test_runners_that_github_does_not_find_page_on_an_old_release(field):  # ARC#3953
+    site = field("0.11.0")
+    await site.healthy_start()
+    site.start("runners_exit_with_error")
+    told = await site.told(12)
+    assert told.paged
+    told.all_say(f"Runner not found|{SHOWS_RUNNER_LOG}")
+    told.none_says("too old")
+    told.never_resolved()
+
+
+@pytest.mark.parametrize(("error", "line"), [("not_found", "Runner not found"), ("root", "with sudo")])
+async def test_runners_that_keep_exiting_with_0_page_and_never_recover(field, error, line):
+    site = field()
+    await site.healthy_start()
+    site.start("runners_exit_with_error", error=error, after=8.0)
+    told = await site.told(15)
+    told.stays_urgent()
+    told.all_say(rf"{line}|(exit|end)[^.]{{0,30}}without a job|{SHOWS_RUNNER_LOG}")
+    told.none_says("Exiting runner")
+    assert line in told.slack
+    assert not re.search(r"\bok linux", told.explain)
+    told.never_resolved()
+
+
+async def test_runners_that_exit_without_a_job_are_not_logged_as_jobs(field):
+    site = field()
+    await site.rig.run(2 * MINUTE)
+    site.start("runners_exit", after=10.0)
+    for _ in range(3):
+        site.job("linux")
+    told = await site.told(12)
+    told.stays_urgent()
+    told.never_resolved()
+    assert not await JobLog(site.rig.store).rows(JobFilter(0, math.inf))
+
+
+async def test_runners_that_log_an_untrusted_certificate_page(field):
+    site = field()
+    await site.healthy_start()
+    site.start("runners_cant_connect", error="certificate")
+    told = await site.told(10)
+    told.stays_urgent()
+    told.all_say("PartialChain")
+    told.never_resolved()
+
+
+async def test_short_jobs_between_two_polls_end_an_outage(field):
+    site = field()
+    await site.healthy_start(every=0)
+    site.start("runners_exit_with_error")
+    jobs = [site.job("linux", lasts=3.0) for _ in range(3)]
+    assert (await site.told(8)).paged
+    site.world.faults.clear_all()
+    told = await site.told(12)
+    assert all(job.conclusion == "success" for job in jobs)
+    assert "Resolved" in told.messages[-1], told.slack
+    assert not re.search("(no job|none) has started|hasn't run a job", told.messages[-1], re.IGNORECASE)
+
+
+async def test_outage_of_a_new_scale_set_is_not_learned_as_its_usual_start_time(field):
+    site, delays = field(), []
+    await site.rig.run(2 * MINUTE)
+    for _ in range(2):
+        began = site.clock.now()
+        site.start("pods_refused")
+        for _ in range(3):
+            site.job("linux")
+        await site.rig.run(30 * MINUTE, site.rig.found("RunnersPending", "SlotsLost", "Unexplained"))
+        delays.append(site.clock.now() - began)
+        await site.rig.run(max(5.0, 8 * MINUTE - delays[-1]))
+        site.world.faults.clear_all()
+        await site.rig.run(15 * MINUTE)
+    assert delays[1] <= 1.5 * delays[0], delays
+
+
+async def test_pods_that_the_kubelet_rejected_are_named(field):  # ARC#3821
+    site = field("0.9.3", min_runners=1, max_runners=180)
+    await site.healthy_start()
+    site.start("pods_rejected", pods=3)
+    told = await site.told(20)
+    told.all_say("OutOfcpu|enough resource")
+    names_all(told, [runner for runner in site.arc.runners() if runner.rejected])
+    told.none_says("hasn't created|quota")
+    told.queue_times_are_true()
+    told.never_resolved()
+
+
+async def test_failed_warm_runners_are_a_ticket_while_jobs_run(field):  # ARC#3749
+    site = field("0.9.1", min_runners=5)
+    site.wait(MINUTE)
+    site.start("idle_runners_failed", runners=5)
+    failed = site.arc.runners()
+    site.wait(70 * MINUTE)
+    site.rig.crash()  # the daemon starts only now
+    site.jobs("linux", every=2 * MINUTE)
+    await site.rig.run(16 * MINUTE)
+    site.world.workloads["linux"].stop()
+    told = await site.told(1)
+    assert not told.paged
+    assert told.headlines[-1] != "All healthy"
+    # Jobs are seen to start, so Slack may keep this for its digest.
+    for said in (told.check, " ".join(hint for one in site.rig.status.assessment.findings for hint in one.hints)):
+        assert all(re.search(rf"{DELETES_RUNNERS}[^`$]* {runner.name}\b", said) for runner in failed), said
+    assert re.search(r"\bfailed\b", told.check, re.IGNORECASE)
+    site.arc.slow_starts, site.arc.slow_start = 1, 25.0
+    job = site.job("linux")
+    site.wait(5)
+    await site.explain(job)
+    replace(told, explain=site.text).none_says("can't run jobs|is down|blocked")
+
+
+async def test_runners_that_hang_in_a_cancellation_are_named(field, installation):  # actions/runner#4569
+    site = field("0.12.0")
+    site.arc.scale_set("linux").add_sidecar("dind")
+    for _ in range(3):
+        site.job("linux", lasts=60 * MINUTE)
+    await site.healthy_start()
+    *hung, working = site.arc.runners()[:3]
+    site.start("cancellations_hang", runners=2)
+    told = await site.told(25)
+    told.none_says(rf"{DELETES_RUNNERS}[^`$]* {working.name}\b")
+    told.none_says("hasn't assigned")
+    if installation == TOKEN:
+        names_all(told, hung)
+        told.never_resolved()
+    else:  # in the cluster they look like runners with long jobs, and only `explain` has a token
+        assert all(runner.name in told.explain for runner in hung), told.explain
+
+
+async def test_runners_that_stay_without_a_pod_after_their_job_are_named(field):  # ARC#4136
+    site = field("0.12.0")
+    await site.healthy_start()
+    site.start("runners_stuck_after_job", runners=2)
+    told = await site.told(20)
+    names_all(told, [runner for runner in site.arc.runners() if runner.left_over])
+    told.none_says("lost (its|their) runner|hasn't assigned|crashing at startup")
+    told.never_resolved()
+
+
+async def test_jobs_behind_left_over_runners_are_counted_and_page(field):  # ARC#4148
+    site = field(max_runners=10)
+    await site.healthy_start(every=30.0)
+    site.start("runners_left_over")
+    await site.rig.run(8 * MINUTE)
+    site.world.workloads["linux"].stop()
+    told = await site.told(12)
+    assert len(site.queued()) >= 3
+    assert (site.rig.status.records.of("linux").queued or 0) >= len(site.queued()) - 1
+    assert told.paged
+    told.all_say(DELETES_RUNNERS)
+    told.never_resolved()
+
+
+async def test_sidecar_that_exits_is_named_before_any_guess(field):
+    site = field(pools=("linux", "amd64"), min_runners=1, max_runners=5)
+    site.jobs("amd64", every=3 * MINUTE)
+    await site.healthy_start()
+    site.start("sidecar_exits", scale_set="linux")
+    told = await site.told(16)
+    told.all_say(r"\bdind\b")
+    told.none_says("egress|firewall|can't reach GitHub|too old|all runners are busy")
+    assert "amd64" not in told.slack
+    told.never_resolved()
+
+
+async def test_image_that_an_init_container_cannot_pull_is_named(field):
+    site = field("0.8.2", runner_image="images.example/deploy/runner:4f2a91c")
+    await site.healthy_start(every=0)
+    site.start("runner_image_missing", scale_set="linux", init_container="init-dind-externals")
+    site.job("linux")
+    told = await site.told(18)
+    told.all_say("runner:4f2a91c")
+    told.none_says("arc-monitor (failover|approve)")
+    told.never_resolved()
+
+
+async def test_listener_pod_that_a_finalizer_holds_is_not_blamed_on_its_node(field):
+    site = field()
+    await site.healthy_start()
+    site.start("listener_held_by_finalizer", scale_set="linux")
+    told = await site.told(8)
+    told.all_say("finalizer")
+    told.none_says("lost node|--force")
+    told.never_resolved()
+
+
+async def test_two_pools_with_two_causes_are_each_told_their_own(field):
+    site = field(pools=("linux", "gpu"))
+    await site.rig.run(2 * MINUTE)
+    for pool, config_map in (("linux", "build-env"), ("gpu", "cuda-settings")):
+        site.start("config_map_missing", scale_set=pool, config_map=config_map)
+        for _ in range(3):
+            site.job(pool)
+    told = await site.told(8)
+    for said in (told.slack, told.check):
+        assert "build-env" in said
+        assert "cuda-settings" in said
+
+
+async def test_error_that_the_controller_logs_ever_more_rarely_stays_named(field):
+    site = field(pools=("linux", "busy"))
+    site.jobs("busy", every=10.0, lasts=30.0)
+    await site.rig.run(2 * MINUTE)
+    site.start("secrets_refused", scale_set="linux")
+    for _ in range(3):
+        site.job("linux")
+    await site.rig.run(4 * MINUTE)
+    for _ in range(6):
+        status = await site.rig.run(MINUTE)
+        assert any("secrets is forbidden" in finding.sentence for finding in status.assessment.findings)
+    told = await site.told(0.1)
+    told.all_say("secrets is forbidden")
+    told.stays_urgent()

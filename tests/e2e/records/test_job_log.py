@@ -240,5 +240,5 @@ async def test_request_id_zero_hides_no_busy_runner(tmp_path):
     start(rig, test=WorkflowJob(lasts=(600.0, 600.0)))
     await rig.run(30)
     probe = rig.daemon._components.probes.clusters[HOME]
-    (jobs,) = (await probe.poll(proving=frozenset({"linux"}))).runner_jobs
+    (jobs,) = (await probe.poll()).runner_jobs
     assert (jobs.busy, [len(runs) for runs in (await probe.runs()).values()]) == (2, [1])

@@ -19,12 +19,10 @@ from support.assess.values import (
     waiting,
 )
 
-from monitor.model.kubernetes import RunnerTrouble
-
 EAST = scale_set("east")
 
 
-def walk(seconds=480.0, *, running=0, failed=0, online=0, busy=(), offline=None, jobs=5, fenced=False, gate=None):
+def walk(seconds=480.0, *, running=0, online=0, busy=(), offline=None, jobs=5, fenced=False, gate=None):
     """Give east these runners from the start, while ``jobs`` are queued; return the last assessment.
 
     ``busy`` has the ids of those with a job, or returns them for the seconds since the start.
@@ -36,15 +34,14 @@ def walk(seconds=480.0, *, running=0, failed=0, online=0, busy=(), offline=None,
     if gate:
         watched = pool(members=tuple(replace(one, gate=replace(one.gate, strategy=gate)) for one in watched.members))
     daemon, at, seen = Daemon(fleet(watched), state), START, None
-    own = replace(runner_set(EAST), desired=20, current=running + failed, running=running, failed=failed)
-    quota = RunnerTrouble(EAST.namespace, EAST.name, "Failed", "", "exceeded quota", failed, ("linux-a",), START)
+    own = replace(runner_set(EAST), desired=20, current=running, running=running)
     while at <= START + seconds:
         down = {"offline": 2, "first": offline(int(at - START))} if offline else {}
         at_work = busy(int(at - START)) if callable(busy) else busy
         east = counts("east", online=online, busy=at_work, **down)
         runners = {group_name("east"): east, group_name("west"): counts("west")}
         at_github = {"runners": runners, "queue": waiting(at, jobs, at - START + 1.0 if jobs else None)}
-        east = cluster_obs("east", at, runner_sets=(own,), runner_troubles=(quota,) if failed else None)
+        east = cluster_obs("east", at, runner_sets=(own,))
         github = github_obs(at, ("west",) if fenced else ("east",), **at_github)
         seen = daemon.walk(snapshot(at, east, cluster_obs("west", at), github=github))
         at += POLL

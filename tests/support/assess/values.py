@@ -32,6 +32,7 @@ from monitor.model.kubernetes import (
     ListenerExit,
     ListenerPod,
     ListenerStart,
+    RunnerJobs,
     RunnerSet,
     ScaleSet,
     listener_names,
@@ -167,6 +168,11 @@ def started(of: Listener, uid: str, at: float) -> ListenerStart:
 
 def runner_set(one: ScaleSet, **changes: Any) -> RunnerSet:
     return replace(RunnerSet(f"{one.name}-abcde", one.namespace, one.name, 0, 0, 0, 0, 0), **changes)
+
+
+def job_started(one: ScaleSet, at: float | None, busy: int = 1) -> tuple[RunnerJobs, ...]:
+    """The ``runner_jobs`` of a cluster in which a scale set's newest job started at this time; None for never."""
+    return (RunnerJobs(one.namespace, one.name, busy, at, "runner-a"),)
 
 
 def controller(**changes: Any) -> Controller:

@@ -89,6 +89,24 @@ def pod(
     }
 
 
+_OF_DEV = {"actions.github.com/scale-set-name": "dev"}
+
+
+def ephemeral_runner(name: str, **status: Any) -> Json:
+    about = metadata(name, RUNNERS, labels=_OF_DEV)
+    return {"kind": "EphemeralRunner", "metadata": about, "status": {"phase": "Running", **status}}
+
+
+def runner_pod(name: str, state: Json | None = None, **status: Any) -> Json:
+    container = {"name": "runner", "state": {"running": {"startedAt": CREATED}} if state is None else state}
+    return {
+        "kind": "Pod",
+        "metadata": metadata(name, RUNNERS, labels=_OF_DEV),
+        "spec": {"nodeName": "node-1"},
+        "status": {"phase": "Running", "containerStatuses": [container], **status},
+    }
+
+
 def terminated(code: int = 1, reason: str = "Error", message: str = "", at: str = CREATED) -> Json:
     return {"terminated": {"exitCode": code, "reason": reason, "message": message, "finishedAt": at}}
 

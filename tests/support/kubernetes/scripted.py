@@ -9,7 +9,7 @@ from typing import Any
 
 from support.kubernetes import objects
 
-from monitor.model.kubernetes import JOB_POD_LABEL, Validity
+from monitor.model.kubernetes import JOB_POD_LABEL, RUNNER_SELECTOR, Validity
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream
 
 ARC = "/apis/actions.github.com/v1alpha1"
@@ -18,6 +18,9 @@ LISTENERS = f"{ARC}/autoscalinglisteners"
 RUNNER_SETS = f"{ARC}/ephemeralrunnersets"
 CONTROLLERS = "/apis/apps/v1/deployments"
 PODS = "/api/v1/pods"
+EPHEMERAL_RUNNERS = f"{ARC}/ephemeralrunners"
+RUNNER_PODS = "runner pods"
+"""Stands for the path of a list of pods with the runners' label."""
 HERE = f"/api/v1/namespaces/{objects.NAMESPACE}"
 EVENTS = f"{HERE}/events"
 PODS_HERE = f"{HERE}/pods"
@@ -59,9 +62,11 @@ class Feed:
         news, self._news = self._news, asyncio.Event()
         news.set()
 
-    async def read(self) -> AsyncIterator[bytes]:
+    async def read(self, version: str = "") -> AsyncIterator[bytes]:
+        """Yield the lines; a watch that continues gets those after the one with its resource version."""
         self.readers += 1
-        sent = 0
+        seen = f'"resourceVersion": "{version}"'.encode()
+        sent = max((number for number, line in enumerate(self.lines, 1) if seen in line), default=0)
         try:
             while True:
                 while sent < len(self.lines):
@@ -99,7 +104,7 @@ class Cluster:
         if isinstance(feed, KubeAnswer):
             yield KubeStream(feed.status, Feed().read(), feed.body)
             return
-        lines = feed.read()
+        lines = feed.read(params.get("resourceVersion", ""))
         try:
             yield KubeStream(200, lines)
         finally:
@@ -109,6 +114,7 @@ class Cluster:
         assert limit_bytes > 0
         if params.get("labelSelector") == JOB_POD_LABEL:
             return KubeAnswer(200, objects.listing("PodList"))
+        path = RUNNER_PODS if params.get("labelSelector") == RUNNER_SELECTOR else path
         self.calls.append((path, dict(params)))
         reply = self.replies.get(path, refusal(404))
         if callable(reply):
@@ -144,6 +150,8 @@ def healthy(**replies: Any) -> Cluster:
             LISTENERS: objects.listing("AutoscalingListenerList", objects.listener()),
             RUNNER_SETS: objects.listing("EphemeralRunnerSetList", runner_set),
             CONTROLLERS: objects.listing("DeploymentList", objects.controller()),
+            EPHEMERAL_RUNNERS: objects.listing("EphemeralRunnerList", *map(objects.ephemeral_runner, "abc")),
+            RUNNER_PODS: objects.listing("PodList", *map(objects.runner_pod, "abc")),
             PODS: pod,
             PODS_HERE: pod,
             EVENTS: objects.listing("EventList", objects.started()),

@@ -19,7 +19,7 @@ from support.act.stage import (
 )
 from support.decide.scene import EU, US, Scene, pool, verdict
 
-from monitor.act.plan import differences, proving
+from monitor.act.plan import differences
 from monitor.decide.phases import TABLE
 from monitor.model.errors import Permanent
 from monitor.model.switch import Course, Intent, Outcome, Phase, PoolState, StepAction, SwitchKind
@@ -299,8 +299,6 @@ async def test_each_pool_behind_an_opened_gate_has_to_be_verified(tmp_path: Path
     await stage.adopt()
     process = stage.process()
     intent = await process.starter.begin(await to_us(stage, process), cause(SwitchKind.SWITCHOVER))
-    there = frozenset(stage.fleet.pools[name].member(US).scale_set for name in ("linux", "gpu"))
-    assert [proving([intent], stage.fleet, cluster) for cluster in (US, EU)] == [there, frozenset()]
     one = replace(stage.scene.assessment, last_job_at={f"linux@{US}": stage.clock.now() + 1})
     intent = await stage.carry_on(process, intent, one)
     assert (intent.running, intent.phase) == (True, Phase.VERIFYING)
@@ -309,16 +307,6 @@ async def test_each_pool_behind_an_opened_gate_has_to_be_verified(tmp_path: Path
     await process.store.close()
     assert intent.outcome is Outcome.INCOMPLETE
     assert (f"gpu@{US}" in intent.note, f"linux@{US}" in intent.note) == (True, False)
-    assert proving([intent], stage.fleet, US) == frozenset()
-
-
-async def test_switch_of_a_removed_pool_needs_no_verification(tmp_path: Path) -> None:
-    stage = SwitchRig(tmp_path / "state.db")
-    await stage.adopt()
-    process = stage.process()
-    intent = await process.starter.begin(await to_us(stage, process), cause(SwitchKind.SWITCHOVER))
-    await process.store.close()
-    assert proving([intent], replace(stage.fleet, pools={}), US) == frozenset()
 
 
 def test_differences_are_described_in_words() -> None:

@@ -1,4 +1,4 @@
-"""A member with too little capacity: unregistered runners, failed runners in most slots, or plain overload."""
+"""A member with too little capacity: unregistered runners, or plain overload."""
 
 import pytest
 from support.assess.capacity import of_east, walk
@@ -51,14 +51,6 @@ def test_mostly_offline_runners_trigger_failover_once_jobs_are_queued():
         Severity.PAGE,
     )
     assert "The cluster reports 20 running runners, but GitHub shows at most 3 online" in finding.sentence
-
-
-def test_failed_runners_in_most_slots_alert_although_others_work():
-    finding = of_east(walk(running=3, failed=17, online=3, busy=(1, 2, 3)), "SlotsLost")
-    assert finding.reaction is Reaction.ALERT
-    assert "17 of 20 runner slots" in finding.sentence
-    assert "exceeded quota" in finding.sentence
-    assert of_east(walk(running=15, failed=5, online=15), "SlotsLost") is None
 
 
 def test_a_finding_for_busy_runners_has_their_numbers():

@@ -16,6 +16,7 @@ from support.assess.values import (
     github_obs,
     group_name,
     groups,
+    job_started,
     listener_name,
     pool,
     runner_set,
@@ -48,9 +49,10 @@ def test_a_pool_that_shares_its_runner_group_serves_while_its_own_runners_start_
     daemon = Daemon(both, states() | states(name="gpu"))
     own, sets = runner_set(scale_set("east")), (scale_set("east"), scale_set("east", "gpu"))
     found = []
-    for at, running in ((START, 0), (START + POLL, 3), (START + 20 * POLL, 3)):
+    for at, running in ((START, 0), (START + POLL, 3), (START + 20 * POLL, 0)):
+        jobs = job_started(sets[0], START + POLL if at > START else None, running)
         runners = replace(own, desired=running, current=running, running=running)
-        east = cluster_obs("east", at, scale_sets=sets, runner_sets=(runners,))
+        east = cluster_obs("east", at, scale_sets=sets, runner_sets=(runners,), runner_jobs=jobs)
         flows = daemon.walk(snapshot(at, east, cluster_obs("west", at), github=github_obs(at))).flows
         found.append((flows["linux@east"].state, flows["gpu@east"].state))
     idle = FlowState.IDLE

@@ -33,7 +33,8 @@ class TestListenerPodMissing:
         [
             ((), "has no pod"),
             ((pod(OWN, phase="Failed", reason="Evicted", state=ContainerState.NONE, running_since=None),), "Evicted"),
-            ((pod(OWN, deleting=True),), "stuck in Terminating on a lost node"),
+            ((pod(OWN, deleting=True, node_lost=True),), "stuck in Terminating on a lost node"),
+            ((pod(OWN, deleting=True, finalizers=("example.com/audit",)),), "held by the finalizer example.com/audit"),
             ((pod(OWN, node_lost=True),), "on an unreachable node"),
             ((pod(OWN, node_lost=True, node="node-7"),), "on unreachable node node-7"),
             ((pod(OWN, phase="Failed", state=ContainerState.TERMINATED, running_since=None),), "is in phase Failed"),
@@ -46,8 +47,10 @@ class TestListenerPodMissing:
         finding = found(late, "ListenerPodMissing", "linux@east")
         assert words in finding.sentence
         assert (finding.reaction, finding.health) == (Reaction.SWITCH_MEMBER, Health.FAILED)
-        kind = "pod" if "node" in words else "autoscalinglistener"
-        assert any(f"delete {kind} {listener_name(scale_set('east'))}" in hint for hint in finding.hints)
+        step = (
+            "patch pod" if "finalizer" in words else "delete pod" if "node" in words else "delete autoscalinglistener"
+        )
+        assert any(f"{step} {listener_name(scale_set('east'))}" in hint for hint in finding.hints)
 
     def test_a_missing_listener_is_reported_with_its_hint(self) -> None:
         seen = walk(lambda _: {"listeners": (), "listener_pods": ()}, 300.0)

@@ -16,6 +16,7 @@ from support.assess.values import (
     fleet,
     found,
     github_obs,
+    job_started,
     listener,
     pod,
     pool,
@@ -264,7 +265,8 @@ class TestJobsNotScaled:
         def make(at: float) -> dict[str, Any]:
             running = 3 + round((at - START) / POLL) % 2
             sets = (runner_set(SET, desired=running, running=running),)
-            return {"runner_sets": sets, "listener_gauges": self.reported(running + 1, running)}
+            gauges = self.reported(running + 1, running)
+            return {"runner_sets": sets, "listener_gauges": gauges, "runner_jobs": job_started(SET, at, running)}
 
         assert "JobsNotScaled" not in names(walk(make, 300.0))
 

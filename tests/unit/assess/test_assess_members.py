@@ -350,12 +350,12 @@ class TestUnevenLoad:
 
 
 class TestLastJob:
-    def test_increase_in_running_runners_counts_as_a_job_start(self) -> None:
+    def test_runner_that_comes_up_is_no_job_start(self) -> None:
         def make(at: float) -> dict[str, Any]:
             running = 0 if at < START + 60.0 else 1
             return {"runner_sets": (runner_set(scale_set("east"), desired=running, running=running),)}
 
-        assert walk(make, 300.0).last_job_at == {"linux@east": START + 60.0, "linux@west": None}
+        assert walk(make, 300.0).last_job_at == {"linux@east": None, "linux@west": None}
 
     def test_warm_runners_do_not_count_as_jobs(self) -> None:
         def make(at: float) -> dict[str, Any]:

@@ -17,6 +17,7 @@ from support.assess.values import (
     gate,
     github_obs,
     group_name,
+    job_started,
     listener,
     no_runners,
     pod,
@@ -169,11 +170,10 @@ class TestRunnersPending:
 
         def make(at: float) -> dict[str, Any]:
             one = scale_set("east")
-            asked = "linux" in daemon.memory.unclear.get("east", ())
             jobs = (RunnerJobs(one.namespace, one.name, 20, at if starting else START - 60.0, "linux-1"),)
             return {
                 "runner_sets": (runner_set(one, desired=45, running=20, pending=25),),
-                "runner_jobs": jobs if asked else None,
+                "runner_jobs": jobs,
             }
 
         seen = walk(make, 600.0, daemon, github=lambda _: github)
@@ -191,11 +191,10 @@ class TestRunnersPending:
 
         def make(at: float) -> dict[str, Any]:
             one = scale_set("east")
-            asked = "linux" in daemon.memory.unclear.get("east", ())
             jobs = (RunnerJobs(one.namespace, one.name, busy, at if busy else START - 60.0, "linux-1"),)
             return {
                 "runner_sets": (runner_set(one, desired=5, running=5),),
-                "runner_jobs": jobs if asked else None,
+                "runner_jobs": jobs,
             }
 
         def github(at: float) -> dict[str, Any]:
@@ -206,20 +205,11 @@ class TestRunnersPending:
         assert found(walk(make, 600.0, daemon, github), "Unexplained", "linux@east").reaction is reaction
 
     @pytest.mark.parametrize(("created", "old"), [(START + 30.0, False), (START - 86400.0, True)], ids=["new", "old"])
-    def test_a_constant_number_of_runners_in_a_shared_group_is_read_once(self, created: float, *, old: bool) -> None:
-        daemon, reads = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu")), []
-
-        def make(_: float) -> dict[str, Any]:
-            one = scale_set("east")
-            reads.append("linux" in daemon.memory.unclear.get("east", ()))
-            jobs = (RunnerJobs(one.namespace, one.name, 1, created, "linux-1"),)
-            return {"runner_sets": (runner_set(one, desired=1, running=1),), "runner_jobs": jobs if reads[-1] else None}
-
-        def github(at: float) -> dict[str, Any]:
-            return {"runners": no_runners() | {group_name("east"): counts("east", online=2, busy=(1, round(at)))}}
-
-        seen = walk(make, 600.0, daemon, github)
-        assert (sum(reads), seen.last_job_at["linux@east"], "linux@east" in seen.found_running) == (1, created, old)
+    def test_job_from_before_the_daemon_was_found_running(self, created: float, *, old: bool) -> None:
+        one = scale_set("east")
+        changes = {"runner_sets": (runner_set(one, desired=1, running=1),), "runner_jobs": job_started(one, created)}
+        seen = walk(lambda _: changes, 600.0)
+        assert (seen.last_job_at["linux@east"], "linux@east" in seen.found_running) == (created, old)
 
     def test_warm_runners_without_jobs_are_an_alert(self) -> None:
         warm = scale_set("east", min_runners=3)
@@ -286,7 +276,8 @@ class TestRunnersPending:
         def cluster(name: str, at: float, *, dead: bool) -> ClusterObservation:
             own = scale_set(name)
             if at < START + 60.0 or not dead:
-                return cluster_obs(name, at, runner_sets=(runner_set(own, desired=1, running=int(at > START)),))
+                sets = (runner_set(own, desired=1, running=1),)
+                return cluster_obs(name, at, runner_sets=sets, runner_jobs=job_started(own, START + POLL))
             lost = pod(listener(own), f"pod-{at}", at - 2.0, phase="Failed", state=ContainerState.TERMINATED)
             return cluster_obs(name, at, listener_pods=(lost,), runner_sets=(runner_set(own, desired=1),))
 

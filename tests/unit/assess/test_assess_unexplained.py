@@ -69,7 +69,7 @@ def walk(
         clusters = [
             cluster_obs(name, at, **(idle(name, **runners) if name in idle_in else {})) for name in ("east", "west")
         ]
-        if jobs and "linux" in daemon.memory.unclear.get("east", ()):
+        if jobs:
             clusters[0] = replace(clusters[0], runner_jobs=(jobs(at),))
         page = replace(status, at=at, signal=replace(status.signal, at=at)) if status else None
         seen = daemon.walk(snapshot(at, *clusters, github=github_obs(at, open_in, **at_github), status=page))
@@ -104,13 +104,6 @@ def test_longest_queued_job_is_named_with_the_command_that_explains_it() -> None
 
 def test_not_reported_before_jobs_are_overdue() -> None:
     assert "Unexplained" not in codes(walk(105.0))
-
-
-@pytest.mark.parametrize(("seconds", "doubted"), [(90.0, False), (150.0, True)])
-def test_runners_are_counted_one_by_one_where_a_job_waits_and_none_is_missing(seconds: float, doubted: bool) -> None:
-    daemon = Daemon(fleet(), states("east"))
-    walk(seconds, daemon=daemon)
-    assert ("linux" in daemon.memory.doubted.get("east", ())) == doubted
 
 
 def test_waiting_jobs_that_are_not_assigned_here_alert_but_start_no_switch() -> None:

@@ -14,6 +14,7 @@ from support.assess.values import (
     fleet,
     github_obs,
     group_name,
+    job_started,
     listener,
     no_runners,
     pod,
@@ -125,10 +126,13 @@ def test_newly_opened_standby_gets_time_for_its_first_node(seconds, reason, stat
     assert play(seconds, board, Daemon(pools=overflow)).flows[WEST].service is state
 
 
-@pytest.mark.parametrize(("running", "kept_up"), [(0, False), (1, True)])
-def test_stalled_member_keeps_up_again_only_after_a_start(running, kept_up):
+@pytest.mark.parametrize(("started", "kept_up"), [(0, False), (1, True)])
+def test_stalled_member_keeps_up_again_only_after_a_start(started, kept_up):
     def board(at):
-        return snapshot(at, runners("east", at, *((3, 0) if at < START + 120.0 else (running, running))))
+        if at < START + 120.0:
+            return snapshot(at, runners("east", at, 3, 0))
+        jobs = job_started(scale_set("east"), START + 120.0 if started else None, started)
+        return snapshot(at, replace(runners("east", at, 1, 1), runner_jobs=jobs))
 
     assert (play(180, board).flows[EAST].kept_up_since is not None) is kept_up
 
@@ -149,7 +153,8 @@ def test_first_pending_runner_is_no_obstacle_while_a_neighbour_starts_jobs(neigh
         wanted = int(at > START)
         linux = runner_set(scale_set("west"), desired=wanted, pending=wanted)
         gpu = runner_set(scale_set("west", "gpu"), desired=wanted, running=wanted * neighbour_starts)
-        return snapshot(at, cluster_obs("west", at, "linux", "gpu", runner_sets=(linux, gpu)))
+        jobs = job_started(scale_set("west", "gpu"), at) if gpu.running else None
+        return snapshot(at, cluster_obs("west", at, "linux", "gpu", runner_sets=(linux, gpu), runner_jobs=jobs))
 
     daemon = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu"))
     assert play(30, board, daemon).readiness[WEST].ready is ready

@@ -70,7 +70,7 @@ CASES = {
     "late jobs without a request": ({"late": 3}, Step.REQUESTED),
     "repeated crashes": ({"ends": vanished(True)}, Step.RUNNING),
     "two crashes": ({"ends": vanished(True, (400, 20))}, None),
-    "exits that may be short jobs": ({"ends": vanished(False)}, None),
+    "repeated exits with 0": ({"ends": vanished(False)}, Step.RUNNING),
 }
 
 

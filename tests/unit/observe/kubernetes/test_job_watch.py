@@ -9,12 +9,11 @@ from datetime import datetime
 import pytest
 from support.clock import FakeClock
 from support.kubernetes import objects
-from support.kubernetes.scripted import ARC, PODS, Feed, healthy, refusal
+from support.kubernetes.scripted import ARC, PODS, RUNNER_PODS, RUNNER_SETS, Feed, healthy, refusal
 from support.sim.arc_data import RECORDED
 
 from monitor.model.fleet import Timing
 from monitor.model.job_log import GapReason
-from monitor.model.kubernetes import RUNNER_SELECTOR
 from monitor.model.settings import ClusterAccess
 from monitor.observe.kubernetes.ephemeral_runners import workflow_name
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -49,6 +48,16 @@ def jobs_of(story):
     return {job["runner_name"]: job for job in lines(f"{story}.jobs.jsonl") if job["runner_name"]}
 
 
+def runner_set(story, at):
+    """Return the EphemeralRunnerSet, which is not recorded: it wants a runner for each job that has not ended."""
+    metadata = events_of(story)[0][1]["object"]["metadata"]
+    jobs = sum(seconds(job["completed_at"]) > at for job in lines(f"{story}.jobs.jsonl"))
+    own = {key: metadata[key] for key in ("namespace", "labels")}
+    source = objects.runner_set()
+    source |= {"metadata": source["metadata"] | own, "spec": {"replicas": jobs}}
+    return objects.listing("EphemeralRunnerSetList", source)
+
+
 async def settle():
     for _ in range(10):
         await asyncio.sleep(0)
@@ -57,24 +66,25 @@ async def settle():
 async def play(story, *, may_watch=True):
     """Return the rows by runner, the gaps, and the last observation."""
     events, cluster, present = events_of(story), healthy(), {"Pod": {}, "EphemeralRunner": {}}
-    listeners, feeds = cluster.replies[PODS], {"Pod": Feed(), "EphemeralRunner": Feed()}
+    feeds = {"Pod": Feed(), "EphemeralRunner": Feed()}
 
     def listing(kind):
         items = list(present[kind].values())
         return json.dumps({"kind": f"{kind}List", "metadata": {"resourceVersion": "1"}, "items": items}).encode()
 
-    cluster.replies[PODS] = lambda asked: listing("Pod") if asked["labelSelector"] == RUNNER_SELECTOR else listeners
+    cluster.replies[RUNNER_PODS] = lambda _: listing("Pod")
     cluster.replies[RUNNERS] = lambda asked: (
         objects.listing("EphemeralRunnerList") if "fieldSelector" in asked and may_watch else listing("EphemeralRunner")
     )
     cluster.feeds = {PODS: feeds["Pod"], RUNNERS: feeds["EphemeralRunner"] if may_watch else refusal(403)}
     clock, timing = FakeClock(events[0][0] - 1), Timing()
-    probe = KubernetesProbe(ClusterAccess("east"), cluster, clock, timing, watch_runners=True, watch_jobs=True)
+    probe = KubernetesProbe(ClusterAccess("east"), cluster, clock, timing, watch=True)
     polls = [
         (clock.at + timing.poll * number, None) for number in range(int((events[-1][0] - clock.at) / timing.poll) + 4)
     ]
     for clock.at, event in sorted([*polls, *events], key=lambda item: item[0]):
         if event is None:
+            cluster.replies[RUNNER_SETS] = runner_set(story, clock.at)
             seen = await probe.poll()
         else:
             kind, name = event["object"]["kind"], event["object"]["metadata"]["name"]
@@ -139,7 +149,6 @@ async def test_old_role_polls_and_states_that_as_a_gap(story, named):
 async def start_after(events, *, too_old="too old resource version: 1 (7)"):
     """Return the rows and the lost runners of a process that starts when these events are in the server's history."""
     cluster = healthy()
-    listeners = cluster.replies[PODS]
 
     def nothing(kind):
         return json.dumps({"kind": kind, "metadata": {"resourceVersion": "999999999"}, "items": []}).encode()
@@ -154,10 +163,10 @@ async def start_after(events, *, too_old="too old resource version: 1 (7)"):
         sent = by_version.get(params["resourceVersion"], ())
         yield KubeStream(200, Feed(*(json.dumps(event).encode() for event in sent)).read())
 
-    cluster.replies[PODS] = lambda asked: nothing("PodList") if asked["labelSelector"] == RUNNER_SELECTOR else listeners
+    cluster.replies[RUNNER_PODS] = nothing("PodList")
     cluster.replies[RUNNERS], cluster.stream = nothing("EphemeralRunnerList"), stream
     clock = FakeClock(events[-1][0])
-    probe = KubernetesProbe(ClusterAccess("east"), cluster, clock, Timing(), watch_runners=True, watch_jobs=True)
+    probe = KubernetesProbe(ClusterAccess("east"), cluster, clock, Timing(), watch=True)
     for _ in range(3):
         clock.at += 15
         seen = await probe.poll()

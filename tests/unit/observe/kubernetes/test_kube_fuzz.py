@@ -12,9 +12,10 @@ from support.kubernetes.log_lines import DEADLY, HEARTBEAT_013, HEARTBEAT_014, H
 from support.kubernetes.objects import listing
 
 from monitor.model.kubernetes import ListenerPod
-from monitor.observe.kubernetes import decode, runner_jobs
+from monitor.observe.kubernetes import decode
+from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS
 from monitor.observe.kubernetes.listener_log import LogTail, read_log, read_termination
-from monitor.observe.kubernetes.runners import RUNNER_PODS, RUNNERS, RunnerTally
+from monitor.observe.kubernetes.runner_pods import RUNNER_PODS
 from monitor.system.log import LIMIT
 
 NOW = objects.CREATED_AT + 100.0
@@ -32,8 +33,8 @@ DECODERS: dict[str, tuple[decode.Decoder[Any], Any]] = {
     "running pods": (decode.PODS, objects.pod()),
     "dead pods": (decode.PODS, objects.pod(state=objects.terminated(message="x"), last=objects.terminated(137))),
     "starts": (decode.STARTS, objects.started()),
-    "runners": (RUNNERS, {"metadata": objects.metadata("r"), "status": FAILED}),
-    "busy runners": (runner_jobs.RUNNERS, {"metadata": objects.metadata("r"), "status": BUSY}),
+    "runners": (EPHEMERAL_RUNNERS, {"metadata": objects.metadata("r"), "status": FAILED}),
+    "busy runners": (EPHEMERAL_RUNNERS, {"metadata": objects.metadata("r"), "status": BUSY}),
     "runner pods": (RUNNER_PODS, objects.pod(state=PULLING, conditions=[{"type": "PodScheduled"}])),
 }
 
@@ -134,19 +135,3 @@ def test_streamed_log_gives_the_same_result_as_a_full_read(log: str) -> None:
     whole = read_log(log)
     assert (reported.cause if reported else None) == whole.cause
     assert (reported.serving if reported else False) == whole.serving
-
-
-@given(
-    st.lists(
-        st.tuples(st.sampled_from(["Pending", "Failed", "Running", "Outdated", ""]), st.text(max_size=3)), max_size=60
-    )
-)
-def test_all_runners_that_do_not_run_are_counted(runners: list[tuple[str, str]]) -> None:
-    decoder = DECODERS["runners"][0]
-    sources = [
-        {"metadata": objects.metadata(f"r{n}"), "status": {"phase": phase, "reason": reason}}
-        for n, (phase, reason) in enumerate(runners)
-    ]
-    tally = RunnerTally()
-    tally.take(decoder.page(listing("TheList", *sources), NOW))
-    assert sum(each.count for each in tally.counts.values()) == sum(phase != "Running" for phase, _ in runners)

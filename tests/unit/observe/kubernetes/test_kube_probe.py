@@ -426,21 +426,3 @@ async def test_pods_are_requested_by_name_a_few_at_a_time_in_rotation() -> None:
 
 
 # Runners that their set does not count.
-
-
-async def test_runners_are_counted_where_arc_does_not_count_them() -> None:
-    uncounted = objects.runner_set() | {"spec": {"replicas": 4}, "status": {"phase": "Running"}}
-    path = f"{scripted.ARC}/namespaces/{objects.RUNNERS}/ephemeralrunners"
-    phases = ("Running", "Running", "Pending", "Failed", "Succeeded")
-    runners = [
-        {"metadata": objects.metadata(f"runner-{number}", objects.RUNNERS), "status": {"phase": phase}}
-        for number, phase in enumerate(phases)
-    ]
-    cluster = healthy(runner_sets=listing("EphemeralRunnerSetList", uncounted))
-    cluster.replies[path] = listing("EphemeralRunnerList", *runners)
-    (counts,) = (await poll(cluster)).runner_sets or ()
-    assert (counts.desired, counts.current, counts.running, counts.pending, counts.failed) == (4, 4, 2, 1, 1)
-    cluster.replies[path] = refusal(403)
-    seen = await poll(cluster)
-    assert seen.runner_sets is None, "not known is not none"
-    assert "runner_sets" in {gap.part for gap in seen.gaps}
