@@ -97,7 +97,8 @@ def _in_words_of(incident: JobIncident, general: HeadlineDoc, status: Status) ->
     """Return the headline with an incident's impact, cause and next step, and with what the daemon is doing."""
     sentences = [cause_sentence(incident), response_sentence(incident)]
     github = _github(status) if incident.clusters else None  # without clusters, GitHub is the cause
-    if own := _observer(status) or _unconfigured(status) or _running(status) or github or _automation_stopped(status):
+    daemon = _starting(status) or _observer(status) or _unconfigured(status) or _running(status)
+    if own := daemon or github or _automation_stopped(status):
         sentences += [f"{own.title}.", own.sentence]
     if others := len(_ongoing(status)) - 1:
         sentences.append(f"{count(others, 'other incident is', 'other incidents are')} ongoing.")
@@ -190,7 +191,8 @@ def _first(status: Status) -> HeadlineDoc:
     """Return the first headline that applies; what prevents every switch comes before what requires one."""
     verdicts = status.assessment.verdicts.values()
     return (
-        _observer(status)
+        _starting(status)
+        or _observer(status)
         or _unconfigured(status)
         or _running(status)
         or _github(status)
@@ -219,6 +221,20 @@ def _first(status: Status) -> HeadlineDoc:
         or _partly_read(status)
         or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
     )
+
+
+def _starting(status: Status) -> HeadlineDoc | None:
+    """Return the headline of a new process that awaits its first readings, unless it already knows of a problem."""
+    snapshot = status.snapshot
+    if status.running or status.at - snapshot.observer.started_at > status.fleet.timing.freshness:
+        return None
+    unread = [name for name in status.fleet.clusters if name not in snapshot.clusters]
+    if any(target.startswith("github/") and not stats.polls for target, stats in status.polls.items()):
+        unread.append("GitHub")
+    failed = any(verdict.seen is Health.FAILED for verdict in status.assessment.verdicts.values())
+    if not unread or failed or status.assessment.observer.finding is not None:
+        return None
+    return HeadlineDoc("blind", OBSERVER, "Starting", f"Reading {name_list(unread)} for the first time.", NO_ATTENTION)
 
 
 def _observer(status: Status) -> HeadlineDoc | None:
@@ -263,6 +279,8 @@ def _github(status: Status) -> HeadlineDoc | None:
         on_hold = " Automatic failover is on hold until then." if status.fleet.can_fail_over else ""
         return HeadlineDoc("warn", GITHUB, title, _recovery_progress(status, unhealthy) + on_hold, NO_ATTENTION)
     back = f"GitHub ({worst.subject.name}) is responding again. Waiting to confirm that it is stable."
+    if worst.seen is Health.BLIND:  # it has not responded: its reading is missing or too old
+        back = _why_no_data(status, worst)
     why = worst.finding.sentence if worst.finding else back
     if worst.health is Health.BLIND:
         return HeadlineDoc("blind", OBSERVER, "No data from GitHub", why)
