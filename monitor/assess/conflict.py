@@ -61,7 +61,8 @@ def holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
 def names_for(view: View, holder: Holder) -> dict[str, str]:
     """Return the names that hints need for a scale set and, if it has one, its listener."""
     own, cluster = holder.scale_set, view.clusters[holder.cluster]
-    names = {"context": cluster.names["context"], "namespace": own.namespace, "scale_set": own.name}
+    names = {name: cluster.names[name] for name in ("cluster", "context", "kubeconfig")}
+    names |= {"namespace": own.namespace, "scale_set": own.name}
     listeners = cluster.observation.listeners if cluster.observation else None
     known = (
         one for one in listeners or () if (one.scale_set_namespace, one.scale_set_name) == (own.namespace, own.name)
