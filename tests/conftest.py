@@ -156,6 +156,14 @@ def logging_as_at_the_start() -> Iterator[None]:
     structlog.reset_defaults()
 
 
+@pytest.fixture(autouse=True, scope="session")
+def own_state_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """No command finds the history of the developer's own ``run --all-contexts``."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
+        yield
+
+
 @pytest.fixture(scope="session")
 def witness() -> "Iterator[Witness | None]":
     """Looks at everything that is said to any simulated GitHub; None without GitHub's description."""

@@ -16,13 +16,15 @@ from monitor.cli.options import (
     KubeconfigOption,
     Output,
     OutputOption,
+    TokenForOption,
     UsageError,
     load_settings,
+    refuse_options,
     warn_ignored,
     warn_with_config,
 )
 from monitor.model.errors import Permanent, Unauthorised
-from monitor.system.paths import find_config
+from monitor.system.paths import daemon_config, find_config
 
 if TYPE_CHECKING:
     from monitor.model.settings import Settings
@@ -38,6 +40,7 @@ def check(
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
     token_file: GitHubTokenOption = None,
+    github: TokenForOption = "",
     everything: Annotated[bool, typer.Option("--all", help="Also show the checks that passed.")] = False,
     send_test: Annotated[
         bool,
@@ -58,20 +61,20 @@ def check(
         why = "it only applies when checking a configuration file. Did you mean --all-contexts?"
         warn_ignored(why, all=everything)
         try:
-            wanted = select_targets(contexts, kubeconfig, token_file, every=every)
+            wanted = select_targets(contexts, kubeconfig, token_file, every=every, token_for=github)
         except Unauthorised as error:
             raise Permanent(
                 str(error) if contexts or every else f"{missing}. Can't use the kubeconfig either: {error}"
             ) from None
         _print_discovery(wanted, output)
-    warn_with_config(config, kubeconfig=kubeconfig, github_token_file=token_file)
+    warn_with_config(config, kubeconfig=kubeconfig, github_token_file=token_file, github=github)
     import asyncio
 
     from monitor.cli.options import print_data, print_table
     from monitor.onboard.check import Result, preflight, worst
     from monitor.onboard.check.results import data, table
 
-    settings = load_settings(config)
+    settings = load_settings(daemon_config(config) if send_test else config)
     rows = asyncio.run(_send_test(settings)) if send_test else preflight(asyncio.run(_gather(settings)))
     result = worst(rows)
     if output is Output.TABLE:
@@ -91,23 +94,37 @@ def _missing(config: Path | None) -> str:
 
 
 def select_targets(
-    contexts: Sequence[str] | None, kubeconfig: Path | None, token_file: Path | None, github: str = "", *, every: bool
+    contexts: Sequence[str] | None,
+    kubeconfig: Path | None,
+    token_file: Path | None,
+    github: str = "",
+    *,
+    token_for: str = "",
+    every: bool,
 ) -> "Wanted":
     """Return what to inspect; without ``contexts`` the current one, or all of them with ``every``.
 
     Raises:
         Unauthorised: the kubeconfig can't be read, or has no current context.
+        UsageError: the options contradict each other, or ``token_for`` is no GitHub URL.
     """
+    from monitor.config.settings import github_url
     from monitor.observe.kubernetes.kubeconfig import context_names, current_context
     from monitor.onboard.discovery import Wanted
 
     if contexts and every:
         raise UsageError("use either --all-contexts or --context, not both")
+    if token_for:
+        refuse_options("it names the organization for --github-token-file, which is missing", github=not token_file)
+        try:
+            github_url(token_for)
+        except ValueError as error:
+            raise UsageError(f"--github: {error}") from None
     path, token = (str(one.expanduser().absolute()) if one else "" for one in (kubeconfig, token_file))
     chosen = tuple(dict.fromkeys(contexts or (context_names(path) if every else (current_context(path),))))
     if not chosen:
         raise Permanent("the kubeconfig has no contexts; check it with kubectl config get-contexts")
-    return Wanted(chosen, every, path, token, github)
+    return Wanted(chosen, every, path, token, github, token_for)
 
 
 def run_discovery(wanted: "Wanted") -> "Discovery":
@@ -154,7 +171,7 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
     from monitor.onboard.discovery_report import Absence
 
     known = context_names(wanted.kubeconfig)
-    if found.text:
+    if found.settings is not None:
         out = {one for one, absent in found.left_out.items() if absent.why is not Absence.UNREADABLE}
         useful = [one for one in wanted.contexts if one in known and one not in out]
         return (wanted.command("config init", () if wanted.every else useful),)

@@ -19,7 +19,7 @@ from monitor.cli.options import (
 )
 from monitor.model.errors import ConfigError, ConfigProblem, Permanent
 from monitor.model.text import count, quoted
-from monitor.system.paths import find_config
+from monitor.system.paths import daemon_config, find_config
 
 if TYPE_CHECKING:
     from monitor.model.settings import Settings
@@ -44,9 +44,10 @@ def init(
 ) -> None:
     """Generate a configuration from the scale sets in your clusters.
 
-    An existing file is never overwritten.
+    An existing file is never overwritten. The history of an earlier daemon on these clusters is kept.
     """
     from monitor.cli.check import run_discovery, select_targets
+    from monitor.onboard.earlier_store import choose_store, configurations_in_use
 
     if not contexts and not every:
         raise UsageError("specify the clusters with --all-contexts, or with --context NAME for each one")
@@ -61,13 +62,19 @@ def init(
     if found.settings is None:
         check = wanted.command("check", () if every else wanted.contexts)
         raise Permanent(f"no runner scale sets found, so nothing was written. For details, run {check}")
+    store = choose_store(found.settings, configurations_in_use())
+    text = found.config_text(store.path)
     if file == Path("-"):
-        print(found.text, end="")
+        if store.earlier is not None:
+            print(store.sentence(Path()), file=sys.stderr)
+        print(text, end="")
         return
-    _write_new(file, found.text)
-    questions = found.text.count("# ? ")
+    _write_new(file, text)
+    store.claim(file)
+    questions = text.count("# ? ")
     left = f" Review the {count(questions, 'line')} marked '# ?'." if questions else ""
     print(f"Wrote {file} ({_sizes(found.settings)}).{left}")
+    print(store.sentence(file.parent))
     if not wanted.token_file:
         print("It needs no GitHub token. Its comments say what a read-only token would add.")
     if len(found.settings.clusters) > 1:
@@ -187,4 +194,4 @@ def show(file: FileArgument = None, config: ConfigOption = None) -> None:
     from monitor.config import load
     from monitor.config import show as text
 
-    print(text(load(_config_path(file, config))), end="")
+    print(text(load(_config_path(file, config) if file else daemon_config(config))), end="")

@@ -47,10 +47,9 @@ from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Settings
 from monitor.model.signal import Answer
 from monitor.model.urls import GitHubUrl, JobAddress
-from monitor.observe.github.api.auth import GhToken
 from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.api.runs_api import job_path, run_path
-from monitor.observe.github.api.user_token import LOOPBACK, user_token
+from monitor.observe.github.api.user_token import LOOPBACK, GivenToken, Login, user_token
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.github.runs.job_reader import SEARCH_AFTER, JobReader
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -282,8 +281,8 @@ def _kubectl(name: str, sources: Sources) -> Kubectl:
 
 async def _login(
     address: JobAddress, sources: Sources, clock: Clock, seams: Seams
-) -> tuple[JobAddress, GitHubAccess, GhToken | None]:
-    """Return the complete address, the access to its GitHub, and the token if it is that of ``gh``.
+) -> tuple[JobAddress, GitHubAccess, Login | None]:
+    """Return the complete address, the access to its GitHub, and the login unless it is the configuration's.
 
     The address decides which host receives the request, and may come from anyone. So a host gets only its own token.
     """
@@ -298,9 +297,7 @@ async def _login(
     named = host or os.environ.get("GH_HOST") or "github.com"
     scheme = "http" if urlsplit(address.origin).hostname in LOOPBACK else "https"  # tokens are not sent in the clear
     url = GitHubUrl.parse(f"{scheme}://{named}/{owner}")
-    if sources.token_file:
-        return address, GitHubAccess(owner, url, token_file=sources.token_file), None
-    login = await user_token(url)
+    login = GivenToken(sources.token_file, url.server) if sources.token_file else await user_token(url)
     if login is None:
         where = "set GH_TOKEN" if url.hosted else f"set GH_HOST={named} and GH_ENTERPRISE_TOKEN"
         how = f"Run gh auth login --hostname {url.host}, {where}, or pass --github-token-file"

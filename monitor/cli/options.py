@@ -201,6 +201,14 @@ GitHubTokenOption = Annotated[
         " any.",
     ),
 ]
+TokenForOption = Annotated[
+    str,
+    typer.Option(
+        "--github",
+        metavar="URL",
+        help="Organization that the token is for, if the scale sets are on several GitHub servers.",
+    ),
+]
 JobTokenOption = Annotated[
     Path | None,
     typer.Option(

@@ -64,10 +64,7 @@ def run(
 
     if contexts or every:
         refuse_options("the clusters come either from a file or from --context and --all-contexts", config=config)
-        refuse_options(
-            "it names the organization for --github-token-file, which is missing", github=github and not token_file
-        )
-        path = _write_config(select_targets(contexts, kubeconfig, token_file, github, every=every), port)
+        path = _write_config(select_targets(contexts, kubeconfig, token_file, every=every, token_for=github), port)
         serving = serve(load_settings(path), lambda url: print(f"The status page is at {url}", flush=True))
     else:
         why = "without --context or --all-contexts, all settings come from the configuration file"
@@ -87,7 +84,6 @@ def _find_config(config: Path | None) -> Path:
 def _write_config(wanted: "Wanted", port: int | None) -> Path:
     import asyncio
 
-    from monitor.config.settings import github_url
     from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings, WebSettings
     from monitor.onboard.without_file import write_config
@@ -97,11 +93,6 @@ def _write_config(wanted: "Wanted", port: int | None) -> Path:
     def note(text: str) -> None:
         print(plain(text), file=sys.stderr)
 
-    if wanted.github:
-        try:
-            github_url(wanted.github)
-        except ValueError as error:
-            raise UsageError(f"--github: {error}") from None
     configure(LogSettings(level="error"))
     note(f"Reading {count(len(wanted.contexts), 'cluster')}")
     path = generated_config()

@@ -56,6 +56,7 @@ def setup(
     from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import plain
+    from monitor.onboard.earlier_store import configurations_in_use
     from monitor.onboard.setup.survey import Choices, Layout
     from monitor.onboard.setup_run import write_plan
     from monitor.system.clock import SystemClock
@@ -71,5 +72,8 @@ def setup(
     asked = Choices(Layout(layout) if layout else None, (), app_id, app_installation)
     configure(LogSettings(level="error"))
     with Console(stderr=True, markup=False, highlight=False).status("Reading clusters") as status:
-        lines = asyncio.run(write_plan(wanted, asked, output, SystemClock(), REAL, lambda t: status.update(plain(t))))
+        earlier = configurations_in_use()
+        lines = asyncio.run(
+            write_plan(wanted, asked, output, SystemClock(), REAL, lambda text: status.update(plain(text)), earlier)
+        )
     print("\n".join(lines))

@@ -26,6 +26,7 @@ from monitor.cli.options import (
     Output,
     OutputOption,
     TokenFileOption,
+    TokenForOption,
     UrlOption,
     UsageError,
     print_data,
@@ -360,6 +361,7 @@ def report(
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
     token_file: GitHubTokenOption = None,
+    github: TokenForOption = "",
 ) -> None:
     """Generate a report on a switch, an incident or a period.
 
@@ -383,10 +385,15 @@ def report(
         from monitor.cli.first_report import first_report
 
         refuse_options("with --context or --all-contexts, the report doesn't use a daemon", config=config)
-        wanted = select_targets(contexts, kubeconfig, token_file, every=every)
+        wanted = select_targets(contexts, kubeconfig, token_file, every=every, token_for=github)
         _write_report(first_report(wanted, seconds, switch, form, of_capacity=capacity, price=hourly), file)
         return
-    refuse_options("neither --context nor --all-contexts is set", kubeconfig=kubeconfig, github_token_file=token_file)
+    refuse_options(
+        "neither --context nor --all-contexts is set",
+        kubeconfig=kubeconfig,
+        github_token_file=token_file,
+        github=github,
+    )
     from monitor.cli.status_source import monitored_settings
 
     settings = monitored_settings(config)

@@ -17,6 +17,7 @@ from monitor.cli.options import (
     print_data,
 )
 from monitor.model.errors import Refused
+from monitor.system.paths import daemon_config
 
 if TYPE_CHECKING:
     from monitor.model.fleet import CanaryWorkflow
@@ -44,7 +45,7 @@ def trial(
     from monitor.model.trial import Result
     from monitor.onboard.trial.report import data, markdown
 
-    settings = load_settings(config)
+    settings = load_settings(daemon_config(config))
     access, workflow = _subject(settings, connection)
     name = f"arc-monitor-trial-{secrets.token_hex(4)}"
     typer.echo(
@@ -76,6 +77,8 @@ def _subject(settings: "Settings", connection: str) -> tuple["GitHubAccess", "Ca
     from monitor.model.urls import Scope
 
     names = list(settings.connections)
+    if not names:
+        raise Refused("no-trial", "the trial needs a GitHub connection and a canary workflow. Run arc-monitor setup")
     name = connection or (names[0] if len(names) == 1 else "")
     if name not in names:
         raise UsageError(f"specify a connection: {', '.join(names)}")

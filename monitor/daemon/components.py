@@ -5,7 +5,7 @@ ETags, the data of the probes, and jobs reported by webhooks.
 """
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Self, TypeVar
 
@@ -22,13 +22,14 @@ from monitor.act.starter import SwitchStarter
 from monitor.act.stranded_follow_up import StrandedJobFollowUp
 from monitor.act.stranded_jobs import Stranded
 from monitor.act.stranded_search import RepositorySources, StrandedJobSearch
+from monitor.model.errors import Permanent
 from monitor.model.fleet import Pool, Timing
 from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusProbe, Store
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
-from monitor.observe.github.api.auth import GhToken
 from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.user_token import GivenToken, Login, is_for
 from monitor.observe.github.probe import RestProbe, full_names
 from monitor.observe.github.queue.webhooks import WorkflowJobs
 from monitor.observe.github.runs.annotations import cancelled_on_purpose
@@ -62,8 +63,17 @@ class Seams:
     kube: Callable[[ClusterAccess, Timing], KubeTransport]
     http: Callable[[str, float, TlsFiles], HttpClient]
 
-    def github(self, access: GitHubAccess, timing: Timing, clock: Clock, login: GhToken | None = None) -> GitHubClient:
-        """Return a client for a GitHub connection; ``login`` replaces the configured credentials."""
+    def github(self, access: GitHubAccess, timing: Timing, clock: Clock, login: Login | None = None) -> GitHubClient:
+        """Return a client for a GitHub connection; ``login`` replaces the configured credentials.
+
+        Raises:
+            Permanent: the login is for another server. Commands take addresses from scale sets, which anyone with
+                access to a namespace can write.
+        """
+        if login is not None and not is_for(login, access.url):
+            raise Permanent(f"the token is not for {access.url.server}, so it wasn't sent there")
+        if isinstance(login, GivenToken):
+            access, login = replace(access, token_file=login.path, token_env="", app=None), None
         http = self.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file))
         return GitHubClient(access, http, clock, login)
 

@@ -50,6 +50,12 @@ class GitHubUrl:
     hosted: bool = True
 
     @property
+    def server(self) -> str:
+        """Host and port, which are the same for all URLs that one token may be sent to."""
+        server = urlsplit(self.url).netloc.rpartition("@")[2].lower().removesuffix(":443")
+        return server.removeprefix("www.") if self.hosted else server
+
+    @property
     def path(self) -> str:
         """REST API path of its resources: ``/orgs/acme``, ``/repos/acme/web`` or ``/enterprises/acme``."""
         match self.scope:

@@ -100,6 +100,7 @@ def config_text(
     automation: bool,
     skipped: Mapping[str, str] | None = None,
     repeatable: Sequence[str] = (),
+    store: str = STORE,
 ) -> str:
     """Return the text of a configuration file.
 
@@ -111,6 +112,7 @@ def config_text(
         automation: whether the settings for failover apply; otherwise they are commented out.
         skipped: why other contexts are not among the clusters, by context.
         repeatable: candidates for ``automation.repeatable_workflows``, as ``OWNER/REPO/FILE``.
+        store: path of the SQLite file.
     """
     lines = [
         "github:",
@@ -127,7 +129,7 @@ def config_text(
         "# Other scale sets are monitored too, but the daemon acts only for the pools above.",
         "discovery: {enabled: true}",
         "",
-        f"store: {{sqlite: {STORE}}}",
+        f"store: {flow({'sqlite': store})}",
         "",
         "# To push one alert for each incident to Alertmanager, add its urls here.",
         "alertmanager: {incidents: true}",

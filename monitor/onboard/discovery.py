@@ -7,11 +7,13 @@ import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 
 from monitor.assess import assess
 from monitor.assess.memory import Memory
 from monitor.config import parse
 from monitor.daemon.components import Seams
+from monitor.discover.grouping import plain_url
 from monitor.explain.job_options import being_deleted, installed_in
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
@@ -27,7 +29,7 @@ from monitor.model.urls import Scope
 from monitor.observe.github.api.auth import GhToken, Rights
 from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.api.runs_api import repository_path
-from monitor.observe.github.api.user_token import EnvironmentToken, user_token
+from monitor.observe.github.api.user_token import EnvironmentToken, GivenToken, Login, login_for
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.github.runs.control import read_users
 from monitor.observe.kubernetes.kubeconfig import context_names, server_of
@@ -35,7 +37,7 @@ from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.check.results import ClusterFacts
 from monitor.onboard.check_facts.cluster import facts_of
 from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, kubectl_for, left_out, registered_at
-from monitor.onboard.draft import TOKEN_FILE, FoundCluster, GitHubAnswers, draft
+from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft
 from monitor.onboard.names import CANARY_REPOSITORY, short_names
 from monitor.onboard.one_reading import diagnose
 from monitor.onboard.unserved_jobs import UnservedJobs, unserved_jobs
@@ -60,6 +62,7 @@ class Wanted:
         kubeconfig: its path; empty for the default places.
         token_file: file with a GitHub token; empty for that of GitHub's command line tool, if there is one.
         github: URL of an organization, enterprise or repository; other scale sets are ignored. Empty for all.
+        token_for: like ``github``, a URL on the server that the token is for, but no scale set is ignored.
     """
 
     contexts: tuple[str, ...]
@@ -67,13 +70,38 @@ class Wanted:
     kubeconfig: str = ""
     token_file: str = ""
     github: str = ""
+    token_for: str = ""
+
+    def token(self, settings: Settings) -> GivenToken | None:
+        """Return the token file with its server; None without one, or if it is unclear which server it is for.
+
+        That is the server that the operator has named, or else the only one of these connections.
+        """
+        named = plain_url(self.token_for or self.github)
+        servers = {named.server} if named else {access.url.server for access in settings.connections.values()}
+        return GivenToken(self.token_file, servers.pop()) if self.token_file and len(servers) == 1 else None
+
+    def token_note(self, settings: Settings) -> str:
+        """Return which servers don't get the token file; empty if there is none, or all get it."""
+        token, servers = self.token(settings), sorted({access.url.server for access in settings.connections.values()})
+        others = [server for server in servers if token is None or server != token.server]
+        if not self.token_file or not others:
+            return ""
+        if token is None:
+            return (
+                f"The token file wasn't used, because the scale sets are on several GitHub servers: {listed(others)}."
+                " Add --github URL to say which organization it is for."
+            )
+        return f"The token file is for {token.server}, so it wasn't sent to {listed(others)}."
 
     def command(self, name: str, contexts: Sequence[str] = ()) -> str:
         """Return an ``arc-monitor`` command with the same options, to be pasted; without ``contexts`` for all."""
         options = {"--kubeconfig": self.kubeconfig, "--github-token-file": self.token_file}
         given = "".join(f" {option} {quoted(value)}" for option, value in options.items() if value)
         chosen = "".join(f" --context {quoted(one)}" for one in contexts) or " --all-contexts"
-        return f"arc-monitor {name}{given}{chosen}"
+        # Without a token, the option only selects scale sets, which `check` and `report` don't offer.
+        github = self.token_for or (self.github if self.token_file or name == "setup" else "")
+        return f"arc-monitor {name}{given}{chosen}" + (f" --github {quoted(github)}" if github else "")
 
 
 async def discover(
@@ -131,7 +159,7 @@ async def discover(
         if ask_github:
             found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
         else:
-            found = replace(found, settings=parse(draft(drafted, wanted.token_file or TOKEN_FILE), SOURCE))
+            found = replace(found, settings=parse(draft(drafted), SOURCE))
         if found.settings is not None:
             result = await diagnose(found.settings.fleet, seen, found.github, probes, clock, on_progress)
             found = replace(found, clusters=result.clusters, memory=result.memory, assessment=result.assessment)
@@ -195,25 +223,24 @@ async def _ask_github(
     # A kubeconfig often has several contexts per cluster, so don't flag duplicates if all contexts were requested.
     out = {context: one for context, one in found.left_out.items() if not (wanted.every and one.why is Absence.TWIN)}
     missing = {context: one.reason for context, one in out.items()}
-    token_file = wanted.token_file or TOKEN_FILE
-    settings = parse(draft(drafted, token_file, missing=missing), SOURCE)
+    settings = parse(draft(drafted), SOURCE)
     snapshot = Snapshot(clock.now(), ObserverObservation(clock.now(), None), found.clusters, {})
     labels = assess(Memory(), snapshot, settings.fleet, {}, clock.now())[1].labels
-    answers, notes, github = GitHubAnswers(), list[str](), dict[str, GitHubObservation]()
-    logins = {} if wanted.token_file else await _logins(settings)
-    asked = [one for name, one in settings.connections.items() if wanted.token_file or name in logins]
-    for access in asked:
+    answers, github = GitHubAnswers(), dict[str, GitHubObservation]()
+    token, notes = wanted.token(settings), list(filter(None, [wanted.token_note(settings)]))
+    logins = await logins_for(settings, token)
+    for access, login in ((settings.connections[name], login) for name, login in logins.items()):
         on_progress(f"Reading {access.url.url}")
-        async with _client(access, logins.get(access.name), clock, seams) as client:
+        async with _client(access, login, clock, seams) as client:
             seen = await _poll_github(client, access, settings, clock)
             refused = seen.signal.answer is Answer.UNKNOWN and seen.signal.cause is UnknownCause.UNAUTHORISED
-            if refused and wanted.token_file:
+            if not refused:
+                github[access.name] = seen
+            elif isinstance(login, GivenToken):
                 why = f"GitHub rejected the token in {wanted.token_file} for {access.url.url}"
                 raise Permanent(f"{why}: {seen.signal.detail}")
-            if refused:
-                notes.append(_access_note(access, logins[access.name], seen.signal.detail))
             else:
-                github[access.name] = seen
+                notes.append(_access_note(access, login, seen.signal.detail))
             if not refused and seen.signal.answer is not Answer.OK:
                 continue
             pools = [pool for pool in settings.fleet.pools.values() if pool.connection == access.name]
@@ -224,8 +251,9 @@ async def _ask_github(
                 answers = replace(answers, with_canary=answers.with_canary | {access.name})
         answers = answers.plus(access.name, seen.groups, users)
     # The operator's own login is good for this command, but is not written down for the daemon.
-    text = draft(drafted, wanted.token_file, answers, missing)
-    settings = parse(draft(drafted, token_file, answers, missing), SOURCE)
+    token_files = {name: login.path for name, login in logins.items() if isinstance(login, GivenToken)}
+    text = partial(draft, drafted, token_files, answers, missing)
+    settings = parse(draft(drafted, answers=answers), SOURCE)
     installed = (
         one for name, seen in found.clusters.items() for one in installed_in(seen, kubectl_for(found, name), None, None)
     )
@@ -235,15 +263,15 @@ async def _ask_github(
     )
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
         access = settings.connections[name]  # with sentinel repositories, whose queued jobs are read now
-        async with _client(access, logins.get(name), clock, seams) as client:
+        async with _client(access, logins[name], clock, seams) as client:
             routing = JobRouting.of(settings.fleet.pools.values(), labels)
             unserved += await unserved_jobs(client, access, routing, clusters, clock)
             github[name] = await _poll_github(client, access, settings, clock, labels)
-    gh_login = any(not isinstance(login, EnvironmentToken) for login in logins.values())
+    gh_login = any(not isinstance(login, EnvironmentToken | GivenToken) for login in logins.values())
     return replace(
         found,
         github=github,
-        text=text,
+        config_text=text,
         settings=settings,
         notes=tuple(notes),
         gh_login=gh_login,
@@ -262,9 +290,9 @@ async def _has_canary(client: GitHubClient, access: GitHubAccess) -> bool:
     return True
 
 
-async def _logins(settings: Settings) -> dict[str, GhToken]:
-    """Return the user's own tokens by connection; connections without one are missing."""
-    found = [(name, await user_token(access.url)) for name, access in settings.connections.items()]
+async def logins_for(settings: Settings, token: GivenToken | None) -> dict[str, Login]:
+    """Return the operator's credentials by connection; connections without any are missing."""
+    found = [(name, await login_for(access.url, token)) for name, access in settings.connections.items()]
     return {name: login for name, login in found if login is not None}
 
 
@@ -286,9 +314,7 @@ def _groups_of(pools: Sequence[Pool], seen: GitHubObservation) -> tuple[RunnerGr
 
 
 @asynccontextmanager
-async def _client(
-    access: GitHubAccess, login: GhToken | None, clock: Clock, seams: Seams
-) -> AsyncIterator[GitHubClient]:
+async def _client(access: GitHubAccess, login: Login, clock: Clock, seams: Seams) -> AsyncIterator[GitHubClient]:
     client = seams.github(access, Timing(), clock, login)
     try:
         try:

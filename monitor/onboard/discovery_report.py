@@ -1,6 +1,6 @@
 """Report of ``check`` for clusters without a configuration: what is installed, what is wrong, and what to do."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
@@ -86,8 +86,8 @@ class Discovery:
         clusters: newest observations of the clusters with ARC, by name.
         left_out: by context; every other context is in the configuration.
         github: by connection; empty if GitHub was not read.
-        text: the drafted configuration; empty if there are no scale sets.
-        settings: the parsed ``text``, with a stand-in if it names no token; None if it is empty, as is ``assessment``.
+        config_text: returns the drafted configuration for the path of a store; empty if there are no scale sets.
+        settings: the draft, with a stand-in for every token; None if there are no scale sets, as is ``assessment``.
         compare: how to inspect the other clusters of the kubeconfig too: a command, or a sentence if it has none.
         notes: what GitHub refused, with the command that permits it.
         gh_login: whether the login of GitHub's command line tool was used.
@@ -102,7 +102,7 @@ class Discovery:
     left_out: Mapping[str, LeftOut]
     memory: Memory = field(default_factory=Memory)
     github: Mapping[str, GitHubObservation] = field(default_factory=dict)
-    text: str = ""
+    config_text: Callable[[str], str] = field(default=lambda _: "", repr=False)
     settings: Settings | None = None
     assessment: Assessment | None = None
     compare: str = ""
@@ -403,12 +403,13 @@ def _deletions(found: Discovery) -> Iterator[Problem]:
     for name, seen in found.clusters.items():
         for scale_set in (one for one in seen.scale_sets or () if one.deleting):
             why, steps = DELETION_CAUSES[scale_set.namespace_deleting]
-            names = {"context": found.facts[name].access.context, "namespace": scale_set.namespace}
+            access = found.facts[name].access
+            names = {"context": access.context, "kubeconfig": access.kubeconfig, "namespace": scale_set.namespace}
             yield Problem(
                 f"{scale_set.scale_set_name} in {name} is being deleted",
                 f"It isn't receiving jobs. If it remains after its last job finishes, the deletion is stuck. {why}",
                 DELETION_STUCK.code,
-                hints=tuple(_to_paste(hint, found) for hint in filled(steps, names | {"scale_set": scale_set.name})),
+                hints=filled(steps, names | {"scale_set": scale_set.name}),
                 minor=others_remain and not scale_set.namespace_deleting,
             )
 
@@ -456,15 +457,12 @@ def _closed_groups(found: Discovery) -> Iterator[Problem]:
 
 
 def _to_paste(hint: str, found: Discovery) -> str:
-    """Return a rule's hint with the kubeconfig that was given, and the command for this kubeconfig's other clusters."""
+    """Return a rule's hint. The commands that include other clusters are made for the kubeconfig that was given."""
     if hint == COMPARE_CLUSTERS:
         return found.compare or hint
     path = next((facts.access.kubeconfig for facts in found.facts.values()), "")
-    if path:
-        hint = hint.replace("arc-monitor setup ", f"arc-monitor setup --kubeconfig {quoted(path)} ")
-        for option in ("kubectl --context ", "helm --kube-context "):
-            program, _, rest = option.partition(" ")
-            hint = hint.replace(option, f"{program} --kubeconfig {quoted(path)} {rest}")
+    if path and hint == "arc-monitor setup --all-contexts":
+        return f"arc-monitor setup --kubeconfig {quoted(path)} --all-contexts"
     return hint
 
 

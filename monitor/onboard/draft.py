@@ -21,11 +21,11 @@ from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.kubernetes import ClusterObservation, ScaleSet
 from monitor.model.text import listed
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.onboard.config_text import ClusterEntry, ConnectionEntry, MemberEntry, PoolEntry, config_text
+from monitor.onboard.config_text import STORE, ClusterEntry, ConnectionEntry, MemberEntry, PoolEntry, config_text
 from monitor.onboard.names import CANARY_REPOSITORY, distinct, region_of, variable_name
 
 TOKEN_FILE = "github-token"  # noqa: S105 - a path
-"""The suggested token file. It also stands in for the login of ``gh`` in the drafts that commands use themselves."""
+"""The suggested token file. It also stands in for the operator's login in the drafts that commands use themselves."""
 
 _QUEUES = "'Actions: read' adds the queued jobs of the sentinel repositories, and the results of jobs."
 _GAINS = {
@@ -125,24 +125,28 @@ class _Pool:
 
 def draft(
     clusters: Sequence[FoundCluster],
-    token_file: str = TOKEN_FILE,
+    token_files: Mapping[str, str] | None = None,
     answers: GitHubAnswers | None = None,
     missing: Mapping[str, str] | None = None,
+    store: str = STORE,
 ) -> str:
     """Return the text of a configuration file.
 
     Args:
         clusters: with their scale sets; clusters without one are included.
-        token_file: the file with a GitHub token; empty for a daemon that reads only the clusters.
+        token_files: the file with a GitHub token, for the connections that have one. None for a draft that a command
+            uses itself, with the operator's login.
         answers: data from GitHub; None if it was not read.
         missing: why the clusters of other contexts are not among ``clusters``, by context.
+        store: path of the SQLite file.
     """
     answers = answers or GitHubAnswers()
     urls, pools = _grouped(clusters)
+    tokens = dict.fromkeys(urls, TOKEN_FILE) if token_files is None else token_files
     variables = distinct((pool.name for pool in pools), variable_name, "_")
     return config_text(
         _HEADER,
-        [_connection_entry(name, url, pools, token_file, answers) for name, url in urls.items()],
+        [_connection_entry(name, url, pools, tokens.get(name, ""), answers) for name, url in urls.items()],
         [
             ClusterEntry(each.name, region_of(each.context, each.server), each.kubeconfig, each.context, each.metrics)
             for each in clusters
@@ -150,6 +154,7 @@ def draft(
         [_pool_entry(pool, urls[pool.connection].scope, answers, variables[pool.name]) for pool in pools],
         automation=False,
         skipped=missing,
+        store=store,
     )
 
 

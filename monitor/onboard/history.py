@@ -1,7 +1,7 @@
 """A report on the first day, without a daemon: the limits come from the clusters, and the jobs from GitHub."""
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from msgspec import structs
@@ -13,18 +13,18 @@ from monitor.model.fleet import Fleet, Pool, Timing
 from monitor.model.github import FurtherLabels, JobRouting
 from monitor.model.job_log import JobRow, JobTotals, Outcome
 from monitor.model.ports import Clock
-from monitor.model.settings import GitHubAccess
+from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.text import DAY, HOUR, count, name_list, plain, span
 from monitor.model.urls import Scope
 from monitor.observe.github.api.client import GitHubClient
 from monitor.observe.github.api.runs_api import RunEntry
 from monitor.observe.github.api.schemas import WorkflowJobShape
-from monitor.observe.github.api.user_token import user_token
+from monitor.observe.github.api.user_token import Login
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.github.runs.cache import RunCache
 from monitor.observe.github.runs.ended_jobs import report_of
 from monitor.observe.github.runs.history import History, HistoryReader
-from monitor.onboard.discovery import OnProgress, Wanted, discover
+from monitor.onboard.discovery import OnProgress, Wanted, discover, logins_for
 from monitor.onboard.discovery_report import Absence, Discovery
 from monitor.records.job_log.period import Period
 from monitor.records.samples.objective import objective_doc, objective_seconds
@@ -126,10 +126,11 @@ async def read_past_jobs(
     if found.settings is None:
         check = wanted.command("check", () if wanted.every else wanted.contexts)
         raise Permanent(f"no runner scale sets found. For details, run {check}")
-    fleet = _with_pool(found.settings.fleet, pool)
+    logins = await logins_for(found.settings, wanted.token(found.settings))
+    fleet, no_token = _readable(_with_pool(found.settings.fleet, pool), found.settings, logins, wanted)
     labels = found.assessment.labels if found.assessment else {}
     until = float(int(clock.now()))
-    since, rows, notes = until - seconds, list[JobRow](), list(_unread_clusters(found))
+    since, rows, notes = until - seconds, list[JobRow](), [*_unread_clusters(found), *no_token]
     share = 1.0
     connections = dict.fromkeys(each.connection for each in fleet.pools.values())
     for number, name in enumerate(connections):
@@ -137,7 +138,7 @@ async def read_past_jobs(
         places = _Places(
             [each for each in found.settings.fleet.pools.values() if each.connection == name], labels, pool
         )
-        client = await _client(access, wanted, clock, seams)
+        client = seams.github(access, Timing(), clock, logins[name])
         cache = RunCache(access.url.host, until)
         try:
             owners = await _owners(client, access, places.pools, clock)
@@ -176,14 +177,24 @@ def _with_pool(fleet: Fleet, name: str) -> Fleet:
     return replace(fleet, pools={name: fleet.pools[name]})
 
 
-async def _client(access: GitHubAccess, wanted: Wanted, clock: Clock, seams: Seams) -> GitHubClient:
-    login = None if wanted.token_file else await user_token(access.url)
-    if login is None and not wanted.token_file:
-        raise Permanent(
-            f"reading the jobs of {access.url.url} needs a token. Run gh auth login --hostname {access.url.host}, or"
-            " pass --github-token-file"
-        )
-    return seams.github(access, Timing(), clock, login)
+def _readable(fleet: Fleet, settings: Settings, logins: Mapping[str, Login], wanted: Wanted) -> tuple[Fleet, list[str]]:
+    """Return the fleet without the pools whose server has no login, and a note for each such connection.
+
+    Raises:
+        Permanent: no pool is left.
+    """
+    pools = {name: pool for name, pool in fleet.pools.items() if pool.connection in logins}
+    connections = dict.fromkeys(pool.connection for pool in fleet.pools.values())
+    urls = [settings.connections[name].url for name in connections if name not in logins]
+    if not pools:
+        needs = f"reading the jobs of {urls[0].url} needs a token. Run gh auth login --hostname {urls[0].host}"
+        note = wanted.token_note(settings)
+        raise Permanent(f"{needs}. {note.removesuffix('.')}" if note else f"{needs}, or pass --github-token-file")
+    return replace(fleet, pools=pools), [
+        f"The jobs of {url.url} are missing, because there is no token for {url.server}. To include them, run"
+        f" `gh auth login --hostname {url.host}`."
+        for url in urls
+    ]
 
 
 async def _owners(client: GitHubClient, access: GitHubAccess, pools: Sequence[Pool], clock: Clock) -> list[str]:

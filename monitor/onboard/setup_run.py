@@ -1,31 +1,33 @@
 """Read the clusters, GitHub and the plan's folder for ``arc-monitor setup``, and write the plan."""
 
 import asyncio
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 import msgspec
 
-from monitor.config import parse
+from monitor.config import load, parse
 from monitor.daemon.components import Seams
-from monitor.model.errors import Permanent, Unauthorised
+from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.ports import Clock
-from monitor.model.settings import GitHubAccess
+from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer
 from monitor.model.switch import Outcome, SwitchKind
-from monitor.model.text import listed, plain, quoted
+from monitor.model.text import listed, plain
 from monitor.model.urls import Scope
-from monitor.observe.github.api.auth import WORKFLOW_FILES, GhToken, needed
+from monitor.observe.github.api.auth import WORKFLOW_FILES, needed
 from monitor.observe.github.api.client import GitHubClient
+from monitor.observe.github.api.user_token import login_for
 from monitor.observe.github.groups.gates import GroupReader, Part
 from monitor.observe.github.workflow_files.reader import read_requests
 from monitor.observe.kubernetes.kubeconfig import server_of
 from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import OnProgress, Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery, registered_at
+from monitor.onboard.earlier_store import StoreChoice, choose_store
 from monitor.onboard.names import region_of
 from monitor.onboard.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
 from monitor.onboard.setup.github_steps import APP_KEY
@@ -33,6 +35,7 @@ from monitor.onboard.setup.plan import PLAN, checklist, make_plan
 from monitor.onboard.setup.survey import Choices, Cluster, Layout, Progress, Survey
 from monitor.onboard.setup.target import CANARY_WORKFLOW, Target, choose_target
 from monitor.onboard.setup_folder import PlanFolder, shipped_files
+from monitor.records.history import config_parts
 from monitor.store.sqlite import SqliteStore
 from monitor.system.paths import find_config
 
@@ -47,9 +50,17 @@ class _Repository(msgspec.Struct):
 
 
 async def write_plan(
-    wanted: Wanted, asked: Choices, path: Path, clock: Clock, seams: Seams, on_progress: OnProgress = lambda _: None
+    wanted: Wanted,
+    asked: Choices,
+    path: Path,
+    clock: Clock,
+    seams: Seams,
+    on_progress: OnProgress = lambda _: None,
+    earlier: Sequence[Path] = (),
 ) -> list[str]:
     """Write the plan into the folder at ``path``, and return the lines to print.
+
+    The plan's daemon continues the history of the first of the ``earlier`` configurations that had these scale sets.
 
     Raises:
         MonitorError: a cluster or GitHub can't be read, or no plan fits what is installed.
@@ -64,7 +75,8 @@ async def write_plan(
     survey = replace(survey, clusters=tuple(_with_steady_metrics(each, folder) for each in survey.clusters))
     choices = replace(choices, metrics=tuple(cluster.name for cluster in survey.clusters if cluster.metrics))
 
-    client = seams.github(access, Timing(), clock, None if wanted.token_file else await GhToken.of(access.url))
+    token = wanted.token(found.settings) if found.settings else None
+    client = seams.github(access, Timing(), clock, await login_for(access.url, token))
     try:
         survey = replace(survey, groups=await _groups(client, survey, _groups_in_use(survey), clock))
         target = choose_target(survey, choices)
@@ -77,12 +89,15 @@ async def write_plan(
     finally:
         await client.close()
 
-    progress = await _with_folder(progress, folder, target, clock)
     choices = replace(choices, layout=target.layout, order=tuple(cluster.name for cluster in target.clusters))
     configured = parse(laptop_config(survey, target, choices, progress.canary_branch), CONFIG)
+    present = _present_config(folder)
+    store = _kept_store(folder, present) or choose_store(configured, earlier)
+    survey = replace(survey, store=store.path)
+    progress = await _with_folder(progress, folder, target, present, clock)
+    choices = replace(choices, daemon_ran=progress.daemon_ran)
     permissions = needed(configured.connections[survey.connection], switching=True) | WORKFLOW_FILES
     again = wanted.command("setup", () if wanted.every else wanted.contexts)
-    again += f" --github {quoted(wanted.github)}" if wanted.github else ""
     notes = list(_unread(found))
     plan = make_plan(
         survey,
@@ -95,8 +110,13 @@ async def write_plan(
         capacity_report=wanted.command("report --since 14d --capacity", () if wanted.every else wanted.contexts),
     )
     kept = folder.write(plan.files | shipped_files(), choices, frozenset({CONFIG} if progress.config else ()))
+    if present is not None and progress.config and (path / store.path).absolute() != Path(present.store.sqlite):
+        about_store = f"History is stored in {present.store}."  # the operator's own file names another store
+    else:
+        about_store = store.sentence(path)
+        store.claim(path / CONFIG)
     *lines, last = checklist(plan, str(path / PLAN))
-    return [*lines, *kept, *_other_config(path), last]
+    return [*lines, about_store, *kept, *_other_config(path), last]
 
 
 def _other_config(path: Path) -> Iterator[str]:
@@ -205,21 +225,39 @@ async def _progress_at_github(client: GitHubClient, survey: Survey, target: Targ
     return Progress(canary_repository=True, canary_workflow=workflow, canary_branch=branch, variables=variables)
 
 
-async def _with_folder(progress: Progress, folder: PlanFolder, target: Target, clock: Clock) -> Progress:
+def _present_config(folder: PlanFolder) -> Settings | None:
+    """Return the configuration in the plan's folder; None if there is none. An invalid one is reported later."""
+    try:
+        return load(folder.path / CONFIG)
+    except MonitorError:
+        return None
+
+
+def _kept_store(folder: PlanFolder, present: Settings | None) -> StoreChoice | None:
+    """Return the store that the plan already has, which stays the same from run to run."""
+    if folder.has(STORE):
+        return StoreChoice()
+    store = present.store.sqlite if present else ""
+    return StoreChoice(store) if store and Path(store).exists() else None
+
+
+async def _with_folder(
+    progress: Progress, folder: PlanFolder, target: Target, present: Settings | None, clock: Clock
+) -> Progress:
     """Add the progress found in the folder. Once the daemon has run, the operator owns its configuration."""
     files = frozenset(filter(folder.has, (APP_KEY, TOKEN, *map(kubeconfig_of, target.clusters))))
-    ran = folder.has(STORE)
+    ran, tested = folder.has(STORE), frozenset[str]()
+    if kept := _kept_store(folder, present):
+        store = SqliteStore.open(str(folder.path / kept.path), clock, must_exist=True)
+        try:
+            published, switches = await store.published(), await store.intents(since=0.0)
+        finally:
+            await store.close()
+        # A store from an earlier daemon exists from the start. Its status shows which configuration wrote it last.
+        by_plan = present is not None and published is not None and config_parts(published[1]) == present.parts
+        ran = ran or folder.choices.daemon_ran or by_plan
+        passed = (switch for switch in switches if ran and switch.kind in _TESTS and switch.outcome is Outcome.DONE)
+        tested = frozenset(pool for switch in passed for pool in switch.pools)
     own = folder.edited(CONFIG) or (ran and folder.has(CONFIG))
     config = (folder.path / CONFIG).read_text("utf-8", "replace") if own else ""
-    tested = await _tested(folder.path / STORE, clock) if ran else frozenset[str]()
     return replace(progress, files=files, daemon_ran=ran, tested=tested, config=config)
-
-
-async def _tested(path: Path, clock: Clock) -> frozenset[str]:
-    store = SqliteStore.open(str(path), clock, must_exist=True)
-    try:
-        switches = await store.intents(since=0.0)
-    finally:
-        await store.close()
-    passed = (switch for switch in switches if switch.kind in _TESTS and switch.outcome is Outcome.DONE)
-    return frozenset(pool for switch in passed for pool in switch.pools)

@@ -45,11 +45,11 @@ async def write_config(
     lease = FileLease(store)
     if not await lease.acquire():  # that daemon would reload the file, and lose its own clusters
         raise Permanent(
-            f"arc-monitor is already running without a file (process {lease.holder()}). Stop it, or write a"
+            f"arc-monitor is already running with the store {store} (process {lease.holder()}). Stop it, or write a"
             " configuration for the second one with 'arc-monitor config init'"
         )
     try:
-        found = await discover(replace(wanted, github=""), clock, seams, ask_github=False)
+        found = await discover(wanted, clock, seams, ask_github=False)
         document = {
             "clusters": _clusters(found, wanted, note),
             "github": await _connection(found, wanted, clock, seams) if wanted.token_file else {},
@@ -91,7 +91,7 @@ def _clusters(found: Discovery, wanted: Wanted, note: Callable[[str], None]) -> 
 async def _connection(found: Discovery, wanted: Wanted, clock: Clock, seams: Seams) -> dict[str, Any]:
     """Return the section ``github`` with the one connection that gets the token, and its busiest repositories."""
     in_clusters = [access.url.url for access in found.settings.connections.values()] if found.settings else []
-    url = wanted.github or _only_url_on_github_com(in_clusters)
+    url = wanted.token_for or _only_url_on_github_com(in_clusters)
     readable = tuple(context for context in wanted.contexts if context not in found.left_out)
     asked = (await discover(replace(wanted, contexts=readable, github=url), clock, seams)).settings
     sentinels = [name for one in asked.connections.values() for name in one.sentinel_repositories] if asked else []

@@ -51,7 +51,15 @@ def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str)
         for cluster in target.clusters
     ]
     pools = [_pool(survey, target, pool, branch) for pool in target.pools]
-    return config_text(header, [connection], clusters, pools, automation=True, repeatable=repeatable(survey, target))
+    return config_text(
+        header,
+        [connection],
+        clusters,
+        pools,
+        automation=True,
+        repeatable=repeatable(survey, target),
+        store=survey.store,
+    )
 
 
 def repeatable(survey: Survey, target: Target) -> list[str]:

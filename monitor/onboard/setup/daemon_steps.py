@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from monitor.model.fleet import Fleet, Mode
 from monitor.model.text import quoted
 from monitor.model.urls import Scope, gh
+from monitor.onboard.config_text import STORE
 from monitor.onboard.setup.config_files import CONFIG, TOKEN, VALUES, ChartValues, kubeconfig_of
 from monitor.onboard.setup.step import Block, Commands, PlanStep, commands
 from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
@@ -40,6 +41,8 @@ def run_step(survey: Survey, choices: Choices, progress: Progress) -> PlanStep:
             "Without an App, the daemon uses your own login:",
             commands(f"(umask 077 && {gh(survey.url.host)} auth token > {TOKEN})"),
         ]
+    if survey.store != STORE:
+        blocks.append("The daemon continues the history of your earlier one. If that is still running, stop it now.")
     blocks += [
         "Test every connection and permission. Fix any failed checks.",
         commands("arc-monitor check"),

@@ -8,6 +8,7 @@ from monitor.model.github import RunnerGroup
 from monitor.model.kubernetes import ClusterObservation, ScaleSet
 from monitor.model.urls import GitHubUrl
 from monitor.model.workflow_requests import WorkflowRequests
+from monitor.onboard.config_text import STORE
 
 
 class Layout(StrEnum):
@@ -55,6 +56,7 @@ class Survey:
         kubeconfig: the operator's own; empty for the default places.
         token_file: the operator's GitHub token; empty if the login of ``gh`` was used.
         workflows: what the workflows of ``sentinels`` ask for.
+        store: the daemon's SQLite file, as the configuration names it.
     """
 
     connection: str
@@ -65,6 +67,7 @@ class Survey:
     kubeconfig: str = ""
     token_file: str = ""
     workflows: WorkflowRequests = field(default_factory=WorkflowRequests)
+    store: str = STORE
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +79,7 @@ class Choices:
         order: cluster names, the preferred one first.
         app_id: of the GitHub App; empty, and ``app_installation`` is 0, until the App is registered.
         metrics: names of the clusters whose listeners' metrics are read.
+        daemon_ran: a daemon has run with the plan's configuration.
     """
 
     layout: Layout | None = None
@@ -83,6 +87,7 @@ class Choices:
     app_id: str = ""
     app_installation: int = 0
     metrics: tuple[str, ...] = ()
+    daemon_ran: bool = False
 
 
 @dataclass(frozen=True, slots=True)

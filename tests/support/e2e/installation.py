@@ -11,6 +11,7 @@ from monitor.config import parse
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.onboard import discovery_report as discovery
+from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import Wanted, discover
 from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
@@ -142,7 +143,7 @@ class Installation:
 
     async def init(self):
         """Return the file that ``config init`` writes."""
-        return (await self._discover()).text
+        return (await self._discover()).config_text(STORE)
 
     async def daemon(self, settle, more=""):
         """Start the daemon on the file of ``config init``, and return its findings after ``settle`` seconds."""

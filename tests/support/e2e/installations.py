@@ -76,10 +76,10 @@ def _write(installation: str, start: float, arguments: Mapping[str, Any]) -> str
     with tempfile.TemporaryDirectory() as scratch:
         folder = Path(scratch)
         (folder / "token").write_text(token_of(installation, world))
-        (folder / "kubeconfig").write_text(yaml.safe_dump(_kubeconfig(world)))
+        (folder / "kubeconfig").write_text(yaml.safe_dump(kubeconfig(world)))
         wanted = Wanted(tuple(world.clusters), every=True)
         if installation != QUICK_START:
-            wanted = replace(wanted, token_file=str(folder / "token"), github=world.github.url)
+            wanted = replace(wanted, token_file=str(folder / "token"), token_for=world.github.url)
         command: Callable[..., Any] = _setup if installation == PLANNED else _run
         with mock.patch.dict(os.environ, KUBECONFIG=str(folder / "kubeconfig")):
             text: str = asyncio.run(command(folder, wanted, clock, _seams(world)))
@@ -98,8 +98,10 @@ async def _setup(folder: Path, wanted: Wanted, clock: SimClock, seams: Seams) ->
     return text.replace("mode: propose", "mode: auto")
 
 
-def _kubeconfig(world: World) -> dict[str, object]:
+def kubeconfig(world: World) -> dict[str, object]:
+    """Return a kubeconfig with a context for each cluster. Only the simulator's seams reach its servers."""
     return {
+        "current-context": next(iter(world.clusters)),
         "clusters": [{"name": name, "cluster": {"server": f"https://{name}.example"}} for name in world.clusters],
         "users": [{"name": "operator", "user": {"token": "simulated"}}],
         "contexts": [{"name": name, "context": {"cluster": name, "user": "operator"}} for name in world.clusters],

@@ -104,7 +104,7 @@ def test_a_scale_set_that_is_installed_twice_is_a_member_once():
 )
 def test_a_standby_is_recognised_by_the_repositories_of_its_group(eu, us, serve, canaries):
     found = (cluster("us", scale_set(group="arc-us")), cluster("eu", scale_set(group="arc-eu")))
-    text = draft(found, "/token", GitHubAnswers({"acme": {"arc-eu": eu, "arc-us": us}}))
+    text = draft(found, {"acme": "/token"}, GitHubAnswers({"acme": {"arc-eu": eu, "arc-us": us}}))
     (pool,) = parse(text, "config.yaml").fleet.pools.values()
     assert pool.policy.serve is serve
     assert pool.canary_repositories == frozenset(canaries)
@@ -130,7 +130,7 @@ def test_sentinels_are_repositories_whose_jobs_use_the_pools(users, chosen):
 
 def drafted(eu, us, url=ACME):
     found = (cluster("us", scale_set(group="arc-us", url=url)), cluster("eu", scale_set(group="arc-eu", url=url)))
-    text = draft(found, "/token", GitHubAnswers({"acme": {"arc-eu": eu, "arc-us": us}}))
+    text = draft(found, {"acme": "/token"}, GitHubAnswers({"acme": {"arc-eu": eu, "arc-us": us}}))
     return text, parse(text, "config.yaml").fleet.pools["linux"]
 
 
@@ -170,7 +170,7 @@ def test_recommended_keys_are_comments_that_can_be_switched_on():
 
 def test_pool_that_no_known_job_uses_is_marked_with_a_question():
     found = (cluster("eu", scale_set(), scale_set("gpu")),)
-    text = draft(found, "/token", GitHubAnswers(users={"acme": {"linux": {"acme/web": 1.0}}}))
+    text = draft(found, {"acme": "/token"}, GitHubAnswers(users={"acme": {"linux": {"acme/web": 1.0}}}))
     assert parse(text, "config.yaml").connections["acme"].sentinel_repositories == ("web",)
     assert "# ? No recent jobs found for gpu. Add a repository that runs jobs there." in text
 
@@ -189,7 +189,7 @@ def test_a_repository_with_one_cluster_needs_neither_runner_group_nor_variable()
 
 @pytest.mark.parametrize("clusters", [("eu",), ("eu", "us")])
 def test_draft_without_a_token_is_valid_as_it_is_and_with_every_suggestion(clusters):
-    text = draft([cluster(name, scale_set(group=f"arc-{name}")) for name in clusters], "")
+    text = draft([cluster(name, scale_set(group=f"arc-{name}")) for name in clusters], {})
     assert parse(text, "config.yaml").fleet.connections == ()
     assert text.index("No token is needed") < text.index("runners: read") < text.index("Slack") < text.index("write")
     settings = parse(re.sub(r"(?m)^( *)#(?=[a-z])", r"\1", text), "config.yaml")

@@ -4,6 +4,7 @@ import pytest
 
 from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent
+from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import Wanted, discover
 from monitor.onboard.discovery_report import Absence, lines, problems
 from monitor.sim.build import Layout, build_world
@@ -112,11 +113,11 @@ async def test_one_cluster_under_two_names_is_no_duplicate():
     found = await here.look(EU, "eu-again", reach={"eu-again": EU})
     assert {name: one.why for name, one in found.left_out.items()} == {"eu-again": Absence.TWIN}
     assert [problem.code for problem in here.wrong] == [""]
-    assert "# ? Skipped eu-again" in found.text
+    assert "# ? Skipped eu-again" in found.config_text(STORE)
     found = await here.look(EU, "eu-again", reach={"eu-again": EU}, every=True)
     assert here.wrong == ()
     assert "eu-again and eu are the same cluster" in here.text
-    assert "eu-again" not in found.text
+    assert "eu-again" not in found.config_text(STORE)
 
 
 async def test_runner_groups_show_which_member_is_the_standby(tmp_path):
@@ -165,8 +166,8 @@ async def test_every_context_is_accounted_for():
         "tools": Absence.NO_ARC,
     }
     assert set(found.settings.clusters) == {EU}
-    assert "  # ? Skipped us: 401" in found.text
-    assert "  # ? Skipped tools: ARC is not installed\n" in found.text
+    assert "  # ? Skipped us: 401" in found.config_text(STORE)
+    assert "  # ? Skipped tools: ARC is not installed\n" in found.config_text(STORE)
     assert [problem.title for problem in here.wrong] == ["Can't read cluster us"]
     assert "No ARC: tools" in here.text
     assert "Read 3 of 3 clusters" in here.progress
@@ -215,7 +216,7 @@ async def test_the_login_of_gh_reads_github_and_stays_secret(tmp_path, monkeypat
     monkeypatch.setenv("PATH", str(tmp_path))
     found = await here.look()
     assert bool(found.github) == valid
-    assert "    #token_file: github-token\n" in found.text
+    assert "    #token_file: github-token\n" in found.config_text(STORE)
     assert ("Using your gh login" in here.text) == valid
     assert note in here.text
-    assert token not in "".join((found.text, here.text, repr(found), *here.progress))
+    assert token not in "".join((found.config_text(STORE), here.text, repr(found), *here.progress))

@@ -11,6 +11,7 @@ from monitor.model.text import is_command
 from monitor.onboard.check import Result, preflight
 from monitor.onboard.check.results import table
 from monitor.onboard.check_facts import gather
+from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import Wanted, discover
 from monitor.onboard.discovery_report import problems
 from monitor.sim.build import build, read
@@ -76,7 +77,7 @@ async def test_init_keeps_the_holder_of_the_session_and_check_prints_the_finding
     [finding] = [problem for problem in problems(found) if problem.code == "DuplicateScaleSet"]
     assert f"uninstall linux from namespace arc-runners in cluster {loser}" in finding.hints[3]
     # A configuration whose member is the crashing installation gets the same advice.
-    for text in (found.text, found.text.replace(f"cluster: {holder}", f"cluster: {loser}")):
+    for text in (found.config_text(STORE), found.config_text(STORE).replace(f"cluster: {holder}", f"cluster: {loser}")):
         rows = await fleet.check(text)
         assert [row.steps for row in rows if row.check == "one set, one cluster"] == [finding.hints]
         assert all("Don't edit spec.runnerGroup" in row.hint for row in rows if "runnerGroup" in row.hint)
@@ -86,7 +87,7 @@ async def test_check_never_wraps_a_command_of_the_repair(tmp_path, capsys, monke
     monkeypatch.setenv("COLUMNS", "60")
     fleet = Fleet(TWICE % {"holder": "eu", "loser": "us", "arc": "0.12.1"}, tmp_path)
     await fleet.clock.sleep(120.0)
-    rows = await fleet.check((await fleet.init("us", "eu")).text)
+    rows = await fleet.check((await fleet.init("us", "eu")).config_text(STORE))
     print_table(table(rows), crop=False)
     commands = [f"$ {step}" for row in rows for step in row.steps if is_command(step)]
     assert len(commands) == 5
@@ -101,7 +102,7 @@ async def test_shared_id_is_reported_once_with_one_repair(tmp_path):
     await fleet.clock.sleep(120.0)
     found = await fleet.init("eu", "us")
     [finding] = [problem for problem in problems(found) if problem.code == "SharedScaleSetId"]
-    assert [row.steps for row in await fleet.check(found.text) if row.steps] == [finding.hints]
+    assert [row.steps for row in await fleet.check(found.config_text(STORE)) if row.steps] == [finding.hints]
 
 
 @pytest.mark.parametrize("visibility", ["all", "private"])
@@ -112,5 +113,5 @@ async def test_wide_group_next_to_a_canary_only_standby_is_no_problem(tmp_path, 
     assert problems(found) == ()
     assert members(found) == ["eu", "us"]
     assert found.settings.fleet.pools["linux"].canary_repositories == {"acme/canary"}
-    rows = await fleet.check(found.text)
+    rows = await fleet.check(found.config_text(STORE))
     assert [row for row in rows if row.result is Result.FAIL or row.check == "same repositories"] == []

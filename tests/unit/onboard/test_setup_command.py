@@ -1,6 +1,7 @@
 """``arc-monitor setup`` and its folder."""
 
 import os
+import re
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -65,7 +66,7 @@ async def test_guide_shows_what_setup_prints(open_site):
         repository.full_name: {"ci.yml": ""} for repository in site.world.github.repositories.values()
     }
     printed = await site.setup()
-    assert printed.replace("PLAN.md", "arc-monitor-setup/PLAN.md") in guide
+    assert re.sub(r"(PLAN\.md|arc-monitor\.db)", r"arc-monitor-setup/\1", printed) in guide
     assert all(f"| `{layout}` | {how} | {when} |" in guide for layout, (how, when) in LAYOUTS.items())
 
 

@@ -1,6 +1,7 @@
-"""Find the token of the person who runs a command: that of ``gh``, or one in the environment."""
+"""Find the token of the person who runs a command: in a file that they name, that of ``gh``, or in the environment."""
 
 import os
+from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from monitor.model.urls import GitHubUrl
@@ -14,6 +15,28 @@ _SERVER_VARIABLES = ("GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN")
 
 class EnvironmentToken(GhToken):
     """A token from an environment variable, on a machine where ``gh`` has none."""
+
+
+@dataclass(frozen=True, slots=True)
+class GivenToken:
+    """The file of ``--github-token-file``, and the one server that it is for, as ``GitHubUrl.server``."""
+
+    path: str
+    server: str
+
+
+Login = GhToken | GivenToken
+"""Credentials of the person who runs a command."""
+
+
+def is_for(login: Login, url: GitHubUrl) -> bool:
+    """Return whether a login may be sent to the server of ``url``."""
+    return login.server == url.server if isinstance(login, GivenToken) else login.host == url.host
+
+
+async def login_for(url: GitHubUrl, given: GivenToken | None) -> Login | None:
+    """Return the given token if it is for the server of ``url``, or else the user's own for that server, if any."""
+    return given if given is not None and is_for(given, url) else await user_token(url)
 
 
 async def user_token(url: GitHubUrl) -> GhToken | None:
