@@ -1,8 +1,12 @@
-# `make demo` and `make test` install their own dependencies. They need only Python 3.11 or later, git and make.
+# `make demo`, `make test` and `make install` install their own dependencies. They need only Python 3.11 or later, git and make.
 PYTHON ?= python3
 VENV   ?= .venv
+PREFIX ?= $(HOME)/.local
 BIN    := $(VENV)/bin
-PIP    := $(BIN)/python -m pip --disable-pip-version-check --quiet
+PIP_ARGS := -m pip --disable-pip-version-check --quiet
+PIP    := $(BIN)/python $(PIP_ARGS)
+INSTALLED := $(PREFIX)/share/arc-monitor
+COMMANDS  := arc-monitor kubectl-arc_monitor kubectl_complete-arc_monitor
 # See dependency-groups in pyproject.toml. Each lock file is constrained by the ones before it.
 LOCKS  := otel test full browser lint docs release
 # Compile modules on first use. Precompiling the whole Kubernetes client would take longer than the rest of the setup.
@@ -10,16 +14,21 @@ export PYTHONDONTWRITEBYTECODE :=
 UV_LOCK := uv pip compile --quiet --universal --generate-hashes --no-emit-index-url --no-header --no-strip-extras
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all test-slow lint format kube cluster lock bench chaos screenshots harm weeks soak effects generate docs manifests dist sbom audit clean
+.PHONY: help install uninstall demo test test-all test-slow lint format kube cluster lock bench chaos screenshots harm weeks soak effects generate docs manifests dist sbom audit clean
 
 help:  ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+# Create the virtual environment $(1), with the locked dependencies. Debian's Python installs nothing outside of one.
+define environment
+@$(PYTHON) -c 'import sys; sys.exit("arc-monitor needs Python 3.11 or later; set PYTHON=") if sys.version_info < (3, 11) else None'
+@echo "setting up $(1) from requirements/run.txt"
+@test -x "$(1)/bin/pip" || $(PYTHON) -m venv "$(1)"
+@"$(1)/bin/python" $(PIP_ARGS) install --require-hashes --no-compile -r requirements/run.txt -r requirements/build.txt
+endef
+
 $(BIN)/arc-monitor: requirements/run.txt requirements/build.txt pyproject.toml
-	@$(PYTHON) -c 'import sys; sys.exit("arc-monitor needs Python 3.11 or later; set PYTHON=") if sys.version_info < (3, 11) else None'
-	@echo "setting up $(VENV) from requirements/run.txt"
-	@test -x $(BIN)/pip || $(PYTHON) -m venv $(VENV)
-	@$(PIP) install --require-hashes --no-compile -r requirements/run.txt -r requirements/build.txt
+	$(call environment,$(VENV))
 	@$(PIP) install --no-build-isolation --no-deps --editable .
 	@touch $@
 
@@ -27,6 +36,17 @@ $(VENV)/.with-%: requirements/%.txt $(BIN)/arc-monitor
 	@echo "adding requirements/$*.txt"
 	@$(PIP) install --require-hashes --no-deps --no-compile -r $<
 	@touch $@
+
+install:  ## install or upgrade the command in ~/.local/bin (PREFIX=DIR replaces ~/.local)
+	$(call environment,$(INSTALLED))
+	@"$(INSTALLED)/bin/python" $(PIP_ARGS) install --no-build-isolation --no-deps .
+	@mkdir -p "$(PREFIX)/bin"
+	@for name in $(COMMANDS); do ln -sf "$$(cd "$(INSTALLED)" && pwd)/bin/$$name" "$(PREFIX)/bin/$$name"; done
+	@echo "installed $(PREFIX)/bin/arc-monitor"
+
+uninstall:  ## remove what `make install` created; configuration and history stay
+	@for name in $(COMMANDS); do rm -f "$(PREFIX)/bin/$$name"; done
+	rm -rf "$(INSTALLED)"
 
 demo: $(BIN)/arc-monitor  ## run the failover demo in a simulated fleet (DEMO="--serve" keeps the status page up)
 	@$(BIN)/arc-monitor demo $(DEMO)

@@ -58,13 +58,7 @@ _REPEATED_IN_README = [step for step in steps("README.md") if step.text in {same
 
 ELSEWHERE = [
     ("tests/real/cluster/test_stories.py", "Guide(tmp_path, IN_THE_CLUSTER)", 11, IN_THE_CLUSTER + _REPEATED_IN_README),
-    (".ci/run", "\nmake test\n", 1, select("README.md", starts="make test ")),
-    (
-        ".ci/run",
-        "\nmake demo DEMO=--one-cluster >build/one-cluster-demo.log 2>&1 &\none_cluster=$!\nmake demo\n",
-        2,
-        select("README.md", starts="arc-monitor demo "),
-    ),
+    (".ci/run", "\nmake demo DEMO=--one-cluster ", 1, select("README.md", starts="arc-monitor demo ")),
     (
         "tests/real/integration/test_chart.py",
         '"test", RELEASE, "--logs"',
@@ -84,10 +78,9 @@ ELSEWHERE = [
 """The file that runs the commands, text that it must contain, the number of commands, and the commands."""
 
 _RUN = {
-    "test_install_with_pip": [
-        *select("docs/getting-started.md", starts=("python3 -m venv", "pip install")),
-        *select("README.md", starts="pip install"),
-    ],
+    "test_first_commands": select("README.md", "", starts=("make demo", "make test")),
+    "test_install_with_make": select("README.md", "", starts="make install"),
+    "test_install_with_pip": select("docs/getting-started.md", starts=("python3 -m venv", "pip install")),
     "test_install_on_a_machine": select("docs/deploy.md", "On a machine"),
     "test_build_and_run_the_image": select("docs/deploy.md", starts="docker "),
     "test_eks_access_entry": select("docs/credentials.md", starts="aws "),
