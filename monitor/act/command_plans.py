@@ -16,6 +16,7 @@ from monitor.decide.manual import (
     planned,
     refuse_stopped,
     state_of,
+    unknown_pool,
 )
 from monitor.decide.moves import Effect, Move, effect_of, plan_move
 from monitor.decide.overflow_moves import requested_end, requested_overflow, routine_move
@@ -446,7 +447,7 @@ class CommandPlanner:
 
     def _pool(self, name: str) -> Pool:
         if name not in self._fleet.pools:
-            raise Refused("unknown-target", f"Unknown pool {name!r}. Configured pools: {', '.join(self._fleet.pools)}.")
+            raise Refused("unknown-target", unknown_pool(self._fleet, name))
         return self._fleet.pools[name]
 
     async def _changed(self, origin: Intent, only: Member | None = None) -> Changed:

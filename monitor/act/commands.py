@@ -25,6 +25,7 @@ from monitor.act.executor import Executor
 from monitor.act.gate_writer import Stopped
 from monitor.act.starter import Preview, SwitchStarter
 from monitor.act.stranded_jobs import Stranded
+from monitor.decide.manual import unknown_pool
 from monitor.decide.moves import Effect
 from monitor.decide.premise import check_outage, check_pause, check_switches
 from monitor.decide.situation import Situation
@@ -538,7 +539,7 @@ class Commands:
 
     def _known_pool(self, name: str) -> None:
         if name and name not in self._fleet.pools:
-            raise Refused("unknown-pool", f"Unknown pool {name!r}. Configured pools: {', '.join(self._fleet.pools)}.")
+            raise Refused("unknown-pool", unknown_pool(self._fleet, name))
 
 
 def _proposed(proposal: Proposal) -> str:

@@ -155,7 +155,10 @@ def _listed(request: Request, found: Found, owed: Sequence[OwedRun]) -> Request:
     if found.undecided:
         lines.append(_undecided(found))
         unknown.insert(0, f"{_queued(found)} may be stranded.")
-    sources = [*(f"Checked {line}" for line in found.asked), *(f"Note: {line}" for line in found.unknown)]
+    sources = [
+        *(f"Checked {line}" for line in found.asked),
+        *(f"Note: {line}" for line in dict.fromkeys(found.unknown)),
+    ]
     data = {
         "jobs": json.dumps([_plain(job) for job in named]),
         "sources": json.dumps({"asked": found.asked, "not_known": unknown}),

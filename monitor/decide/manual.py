@@ -30,6 +30,8 @@ def members_named(fleet: Fleet, name: str) -> tuple[Member, ...]:
     Raises:
         Refused: ``unknown-target`` if the configuration has no such name.
     """
+    if not fleet.pools:
+        raise Refused(NOT_NAMED, unknown_pool(fleet, name))
     if name in fleet.pools:
         return fleet.pools[name].members
     if name in fleet.clusters:
@@ -41,6 +43,16 @@ def members_named(fleet: Fleet, name: str) -> tuple[Member, ...]:
     if not found:
         raise Refused(NOT_NAMED, f"{name!r} is not a configured pool, cluster, region or scale set (pool@cluster).")
     return found
+
+
+def unknown_pool(fleet: Fleet, name: str) -> str:
+    """Return why a command can't act for a name that is not among the configured pools."""
+    if fleet.pools:
+        return f"Pool {name!r} is not in the configuration. Configured pools: {', '.join(fleet.pools)}."
+    return (
+        "The configuration lists no pools, so the daemon only monitors. To set up failover, run"
+        " arc-monitor setup --all-contexts"
+    )
 
 
 def state_of(situation: Situation, pool: str) -> PoolState:

@@ -92,12 +92,12 @@ class Witness:
 
     async def receive(self, scope: Any, receive: Any, send: Any) -> None:
         """Answer a request to one of the receivers, as an ASGI application."""
-        body = json.loads((await receive())["body"])
+        body = json.loads((await receive())["body"] or "{}")
         if scope["path"] == "/slack":
             self._messages.append(Message(SLACK, self._now(), body["text"], urgent=_SLACK_URGENT in body["text"]))
         elif scope["path"] == "/api/v2/alerts":
             self._alertmanager.take(body, self._now())
-        else:
+        elif scope["path"] == "/v2/enqueue":  # other requests are those of `check`, and notify nobody
             self._take_event(body)
         await send({"type": "http.response.start", "status": 200, "headers": []})
         await send({"type": "http.response.body", "body": b"{}"})
