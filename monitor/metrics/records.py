@@ -10,6 +10,7 @@ from monitor.model.records import NO_SAMPLE, PoolJobs
 from monitor.model.status import Status
 from monitor.model.text import HOUR
 from monitor.model.verdict import Severity
+from monitor.records.receivers import whole_checklist
 from monitor.records.samples.trends import recent_queue_time
 from monitor.records.views.approvals import approvals
 from monitor.records.views.overview import current_trend, open_incidents, pool_objective
@@ -108,7 +109,7 @@ def samples(status: Status) -> Samples:
         yield PAGING(name, incident.id, incident.paged_for, value=1)
     for approval in approvals(status):
         yield from (PROPOSAL(pool, approval.id, value=1) for pool in approval.pools)
-    for chore in status.records.checklist:
+    for chore in whole_checklist(status):
         yield CHORES(chore.code, chore.severity, value=len(chore.subjects))
     for pool in status.fleet.pools.values():
         yield from _now(status, pool)

@@ -11,6 +11,7 @@ from monitor.model.text import DAY, inline
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert
 from monitor.records.alert_names import OTHER, is_chore
+from monitor.records.muting import is_muted
 from monitor.records.views.overview import chore_doc
 
 CHECKLIST = "checklist"
@@ -44,7 +45,9 @@ class ChoreTickets:
         others, first = [], dict[str, Alert]()
         for alert in alerts:
             if alert.labels["alertname"] == OTHER and of_chore(alert):
-                first.setdefault(alert.labels["code"], alert)
+                # The ticket has no pool, so it stands for the subjects that are not muted.
+                if not is_muted(status, alert.labels["code"], [alert.labels.get("pool", "")]):
+                    first.setdefault(alert.labels["code"], alert)
             else:
                 others.append(alert)
         listed = {chore.code: chore for chore in status.records.checklist}

@@ -19,8 +19,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from monitor.model.errors import MonitorError, Transient
 from monitor.model.settings import AlertmanagerAccess, PagerDutyAccess, TlsFiles, WebhookAccess
-from monitor.model.status import Delivery
+from monitor.model.verdict import Severity
 from monitor.notify import wording
 from monitor.notify.alert import (
     AlertUpdate,
@@ -34,9 +35,10 @@ from monitor.notify.alert import (
     up_to_date,
     urgency,
 )
-from monitor.notify.delivery import BATCH, Http, OpenHttp, Outbox, authorization, judge, secret
-from monitor.records.alert_names import FOLLOWER_BLIND
+from monitor.notify.delivery import Http, OpenHttp, authorization, credentials, judge, secret, without
+from monitor.notify.receiver import Receipt
 
+BATCH = 200
 ALERTS_PATH = "/api/v2/alerts"
 RESEND = 60.0
 ENDS_AFTER = 5 * RESEND
@@ -45,38 +47,28 @@ ENDS_AFTER = 5 * RESEND
 class Alertmanager:
     """One Alertmanager; every peer of a cluster gets all alerts, as Alertmanager requires."""
 
+    severity = Severity.INFO
+    at_a_time = BATCH
+    idempotent = expires = True
+    group = staticmethod(fault_of)
+
     def __init__(self, access: AlertmanagerAccess, url: str, http: Http) -> None:
+        self.name = self.address = url
         self._access = access
-        self._url = url
         self._http = http
-        self._outbox = Outbox(url, self._deliver)
-
-    def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
-        """Queue alerts. A follower sends only its own no-data alert, which no other process reports."""
-        if not sends:
-            self._outbox.forget()
-        self._outbox.push([one for one in updates if sends or one.alert.labels["alertname"] == FOLLOWER_BLIND])
-
-    @property
-    def delivery(self) -> Delivery:
-        """Statistics of the deliveries."""
-        return self._outbox.delivery
-
-    async def settle(self) -> None:
-        """Wait until nothing is being sent."""
-        await self._outbox.settle()
 
     async def close(self) -> None:
-        """Stop sending and close the connection; active alerts expire."""
-        await self._outbox.close()
+        """Close the connection; active alerts expire."""
         await self._http.close()
 
-    async def _deliver(self, updates: Sequence[AlertUpdate]) -> None:
+    async def deliver(self, updates: Sequence[AlertUpdate], _: Mapping[Key, AlertUpdate]) -> Receipt:
+        """Send the alerts that are new, due again or resolved."""
         access = self._access
         headers = authorization(access.token_file, access.basic_auth)
         payloads = [alertmanager_payload(one, access.page_url) for one in updates]
         answer = await self._http.request("POST", ALERTS_PATH, headers=headers, json=payloads)
-        judge(self._url, answer)
+        judge(self.name, answer, hide=credentials(headers))
+        return Receipt()
 
 
 def alertmanager_payload(update: AlertUpdate, page_url: str) -> dict[str, Any]:
@@ -97,6 +89,7 @@ class Webhook:
     """One receiver."""
 
     at_a_time = 0
+    idempotent = expires = False
     group = staticmethod(fault_of)
 
     def __init__(self, access: WebhookAccess, page_url: str, http: OpenHttp) -> None:
@@ -105,6 +98,7 @@ class Webhook:
         parts = urlsplit(access.url)
         self._path = parts.path + (f"?{parts.query}" if parts.query else "")
         self.name = f"webhook {parts.netloc}"
+        self.address = access.url
         self.severity = access.severity
         self._http = http(f"{parts.scheme}://{parts.netloc}", access.tls)
 
@@ -112,14 +106,21 @@ class Webhook:
         """Close the connection."""
         await self._http.close()
 
-    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
+    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> Receipt:
         """Send all alerts of the group, as Alertmanager does, so that the message shows whether any is still active."""
         headers = authorization(self._access.token_file, self._access.basic_auth)
         group = self.group(updates[0].alert)
         alerts = {key: one for key, one in up_to_date(begun, updates).items() if self.group(one.alert) == group}
         alerts |= {identity_of(one.alert.key): one for one in updates}
         message = body(group, alerts.values(), self._page_url)
-        judge(self.name, await self._http.request("POST", self._path, headers=headers, json=message))
+        # The path or query of a webhook's URL is often its secret, and errors are passed on to other receivers.
+        hidden = [part for part in (self._path, *self._path.split("?")) if len(part) > 1]
+        try:
+            answer = await self._http.request("POST", self._path, headers=headers, json=message)
+        except MonitorError as error:
+            raise Transient(without(str(error), hidden)) from None
+        judge(self.name, answer, hide=[*hidden, *credentials(headers)])
+        return Receipt()
 
 
 def body(group: Key, updates: Iterable[AlertUpdate], page_url: str) -> dict[str, Any]:
@@ -169,9 +170,12 @@ class PagerDuty:
 
     name = "pagerduty"
     at_a_time = 0
+    idempotent = True
+    expires = False
     group = staticmethod(thread_of)
 
     def __init__(self, access: PagerDutyAccess, page_url: str, http: OpenHttp) -> None:
+        self.address = f"{access.url} {access.key_file}"
         self.severity = access.severity
         self._access = access
         self._page_url = page_url
@@ -181,24 +185,25 @@ class PagerDuty:
         """Close the connection; open incidents stay open."""
         await self._http.close()
 
-    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
+    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> Receipt | None:
         """Send an event if the alerts' incident starts, continues or resolves, but not if only some alerts resolve."""
         key, group = secret(self._access.key_file), thread_of(updates[0].alert)
         if not any(one.alert.ends for one in (*updates, *begun.values()) if thread_of(one.alert) == group):
-            return  # a success notice alone would open an incident that never resolves
+            return None  # a success notice alone would open an incident that never resolves
         ended = {identity_of(one.alert.key) for one in updates if one.over}
         others = (one for identity, one in begun.items() if identity not in ended)
         over = len(ended) == len(updates) and all(thread_of(one.alert) != group for one in others)
         sent = [one for one in updates if one.over == over]
         if not sent:
-            return
+            return None
         current = max(one.alert.escalation for one in sent)
         known = (one.alert.escalation for one in begun.values() if thread_of(one.alert) == group)
-        # Without a record, an earlier process may have left the previous page open.
+        # If no page was accepted, the previous one may still have arrived.
         last = max(known, default=max(current - 1, 0))
         replaced = (number for number in range(min(last, current), max(last, current) + 1) if number != current)
         for message in (event(sent, key, self._page_url), *(_envelope(key, "resolve", group, one) for one in replaced)):
-            judge("pagerduty", await self._http.request("POST", EVENTS_PATH, headers={}, json=message), hide=key)
+            judge("pagerduty", await self._http.request("POST", EVENTS_PATH, headers={}, json=message), hide=[key])
+        return Receipt()
 
 
 def _envelope(routing_key: str, action: str, group: Key, escalation: int) -> dict[str, Any]:
@@ -210,7 +215,8 @@ def _envelope(routing_key: str, action: str, group: Key, escalation: int) -> dic
 
 def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[str, Any]:
     """Return the event for alerts of one incident, with the description of the most urgent one."""
-    update = min(same, key=lambda one: urgency(one.alert))
+    # If incidents share the page, it is the newest one that has caused this event.
+    update = min(same, key=lambda one: (urgency(one.alert), -(one.record.paged_at or 0.0) if one.record else 0.0))
     alert = update.alert
     alike = [one.alert for one in same if one.alert.title == alert.title]
     escalation = max(one.alert.escalation for one in same)

@@ -7,14 +7,14 @@ its own, which its incident takes over if one opens. When and why an incident be
 
 import hashlib
 import math
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
 from monitor.model.switch import incident_id
 from monitor.model.verdict import Severity, SubjectKind
-from monitor.notify.alert import Alert, Thread, as_ticket, fault_of, lasts, problem_of, summary_of, thread_of, urgency
+from monitor.notify.alert import Alert, Thread, fault_of, lasts, problem_of, summary_of, urgency
 from monitor.notify.chores import of_chore
 from monitor.notify.resolution import Resolutions
 from monitor.records.alert_names import INCIDENT, OBSERVER_BLIND
@@ -66,20 +66,6 @@ def _is_cause(alert: Alert, incident: JobIncident) -> bool:
     return in_place and alert.labels.get("code") == incident.cause.code
 
 
-def _without_second_pages(
-    alerts: Sequence[Alert], sent: Iterable[Alert], of_incident: Mapping[str, Thread]
-) -> Iterator[Alert]:
-    """Yield the alerts. A ticket in a thread of its own stays one if another thread of its incident pages."""
-    paging = {thread_of(alert): alert.incident for alert in sent if alert.severity is Severity.PAGE}
-    pages = [alert for alert in alerts if alert.incident and alert.severity is Severity.PAGE]
-    for alert in sorted(pages, key=lambda one: thread_of(one) != of_incident[one.incident].group):
-        if alert.incident not in paging.values():
-            paging.setdefault(thread_of(alert), alert.incident)
-    for alert in alerts:
-        is_second = alert.incident and alert.severity is Severity.PAGE and thread_of(alert) not in paging
-        yield as_ticket(alert) if is_second else alert
-
-
 class _Places:
     """Finds the incident of an alert. If several match, it picks the worst."""
 
@@ -115,63 +101,47 @@ class _Places:
 
 
 class Threads:
-    """Remembers the thread of each open incident, and the messages at Slack."""
+    """Remembers the thread of each open incident."""
 
     def __init__(self) -> None:
         self._of_incident: dict[str, Thread] = {}
         self._resolutions = Resolutions()
-        self.messages: Mapping[str, str] = {}
-        """Slack's message by thread id."""
 
     def attach(
-        self,
-        alerts: Iterable[Alert],
-        sent: Collection[Alert],
-        inherited: Collection[Alert],
-        stand_ins: Sequence[Alert],
-        status: Status,
+        self, alerts: Iterable[Alert], earlier: Collection[Alert], stand_ins: Sequence[Alert], status: Status
     ) -> list[Alert]:
         """Return the alerts with their threads, plus those that are not resolved yet, and the stand-ins needed.
 
         Args:
             alerts: the active alerts that no other alert explains, with their incidents.
-            sent: the alerts that this process has sent.
-            inherited: an earlier process's alerts, which stay open long enough to detect their problems again.
+            earlier: the alerts that were open after the last cycle.
             stand_ins: a page for each incident that needs a person. It is sent if no alert of the incident pages.
             status: result of the cycle.
         """
-        self._recall(sent, inherited, status)
-        earlier = [*sent, *inherited]
-        threads = _Assignment(earlier, dict(self._of_incident), self.messages)
-        attached = threads.attach(alerts)
-        attached = [*_without_second_pages(attached, earlier, threads.of_incident)]
-        attached += self._resolutions.unresolved(attached, with_incidents([*sent], status), status)
+        self._recall(earlier, status)
+        threads = _Assignment(earlier, dict(self._of_incident))
+        attached = self._resolutions.continued(threads.attach(alerts), with_incidents([*earlier], status), status)
         paged = {alert.incident for alert in attached if alert.severity is Severity.PAGE}
         attached += threads.attach(alert for alert in stand_ins if alert.incident not in paged)
         return sorted(attached, key=urgency)
 
-    def _recall(self, sent: Iterable[Alert], inherited: Iterable[Alert], status: Status) -> None:
-        """Note the thread of each open incident: that of the most urgent alert which was sent for it first."""
+    def _recall(self, earlier: Iterable[Alert], status: Status) -> None:
+        """Note the thread of each open incident: that of the most urgent alert which was opened for it first."""
         known = {incident.id for incident in status.records.incidents if not incident.resolved}
         self._of_incident = {name: thread for name, thread in self._of_incident.items() if name in known}
-        for alert in sorted(sent, key=urgency):
+        for alert in sorted(earlier, key=urgency):
             if alert.incident in known and alert.thread:
                 self._of_incident.setdefault(alert.incident, alert.thread)
-        # As a follower, this process may have chosen different threads from the leader's.
-        for alert in sorted(inherited, key=urgency, reverse=True):
-            if alert.incident in known and alert.thread:
-                self._of_incident[alert.incident] = alert.thread
 
 
 class _Assignment:
     """Gives the alerts of one cycle their threads. An alert that was sent keeps its thread."""
 
-    def __init__(self, earlier: Iterable[Alert], of_incident: dict[str, Thread], messages: Mapping[str, str]) -> None:
+    def __init__(self, earlier: Iterable[Alert], of_incident: dict[str, Thread]) -> None:
         with_thread = [(alert, alert.thread) for alert in earlier if alert.thread and alert.ends]
         self._of_fault = {fault_of(alert): thread for alert, thread in with_thread}
         self._of_problem = {problem_of(alert): thread for alert, thread in with_thread}
-        self.of_incident = of_incident
-        self._messages = messages
+        self._of_incident = of_incident
 
     def attach(self, alerts: Iterable[Alert]) -> list[Alert]:
         """Return the alerts with their threads. Those that have one go first, so that their incident takes it over."""
@@ -181,7 +151,9 @@ class _Assignment:
     def _with_thread(self, alert: Alert) -> Alert:
         fault = fault_of(alert)
         thread = (
-            self._of_fault.get(fault) or self.of_incident.get(alert.incident) or self._of_problem.get(problem_of(alert))
+            self._of_fault.get(fault)
+            or self._of_incident.get(alert.incident)
+            or self._of_problem.get(problem_of(alert))
         )
         if thread is None and not (alert.incident or lasts(alert)):
             return alert
@@ -191,8 +163,8 @@ class _Assignment:
             thread = Thread(alert.incident or own_id, fault)
         self._of_fault[fault] = thread
         if alert.incident:
-            self.of_incident.setdefault(alert.incident, thread)
-        return replace(alert, thread=replace(thread, message=self._messages.get(thread.id, thread.message)))
+            self._of_incident.setdefault(alert.incident, thread)
+        return replace(alert, thread=thread)
 
 
 def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:

@@ -27,7 +27,7 @@ from monitor.model.text import listed
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert, AlertUpdate, rfc3339
 from monitor.notify.alertmanager_routes import routing_of
-from monitor.notify.delivery import OpenHttp, authorization, judge, secret
+from monitor.notify.delivery import OpenHttp, authorization, credentials, judge, secret
 from monitor.notify.receivers import ALERTS_PATH, Webhook, alertmanager_payload
 from monitor.notify.slack import Slack
 from monitor.records.alert_names import INCIDENT, alert_of_finding
@@ -116,7 +116,7 @@ async def _to_pagerduty(access: PagerDutyAccess, http: OpenHttp, now: float) -> 
         answer = await client.request("POST", CHANGES_PATH, headers={}, json={"routing_key": key, "payload": payload})
     finally:
         await client.close()
-    judge("pagerduty", answer, hide=key)
+    judge("pagerduty", answer, hide=[key])
     return "a change event was accepted; look for it under the service's recent changes"
 
 
@@ -152,7 +152,9 @@ async def _to_alertmanager(
     query = urlencode({"filter": f'alertname="{NAME}"'})
     client = http(url, access.tls)
     try:
-        judge(url, await client.request("POST", ALERTS_PATH, headers=headers, json=[payload]))
+        judge(
+            url, await client.request("POST", ALERTS_PATH, headers=headers, json=[payload]), hide=credentials(headers)
+        )
         answer = await client.request("GET", f"{ALERTS_PATH}?{query}", headers=headers, json=None)
         status = await client.request("GET", STATUS_PATH, headers=headers, json=None)
     finally:

@@ -92,6 +92,7 @@ SWITCH_INCOMPLETE = "ArcMonitorSwitchIncomplete"
 NEEDS_HUMAN = "ArcMonitorNeedsHuman"
 RERUN_OVERDUE = "ArcMonitorRerunOverdue"
 JOBS_STRANDED = "ArcMonitorJobsStranded"
+NOTIFY_FAILING = "ArcMonitorNotifyFailing"
 STANDBY_NOT_READY = "ArcMonitorStandbyNotReady"
 GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
@@ -110,6 +111,7 @@ SWITCHES = "arc-monitor-switches"
 DASHBOARDS = {
     OBSERVER_BLIND: "arc-monitor-daemon",
     FOLLOWER_BLIND: "arc-monitor-daemon",
+    NOTIFY_FAILING: "arc-monitor-daemon",
     "ArcMonitorStoreUnwritable": "arc-monitor-daemon",
     "ArcMonitorGitHubUnwell": "arc-monitor-github",
     "ArcMonitorBudgetLow": "arc-monitor-github",

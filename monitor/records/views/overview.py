@@ -27,6 +27,7 @@ from monitor.records.incidents.text import (
     some_names,
 )
 from monitor.records.queue.record import open_clusters
+from monitor.records.receivers import whole_checklist
 from monitor.records.samples.objective import objective_doc
 from monitor.records.samples.trends import P95, achieved, objective_since, recent_queue_time, sparkline, with_sample
 from monitor.records.schema import ApprovalDoc, ChoreDoc, ImpactDoc, IncidentDoc, ObjectiveDoc, OverviewDoc, PoolRowDoc
@@ -43,7 +44,7 @@ def overview(status: Status) -> OverviewDoc:
         incidents=[incident_doc(incident, waiting) for incident in incidents],
         mitigated=[incident_doc(incident) for incident in mitigated_incidents(status.records.incidents)],
         approvals=waiting,
-        checklist=[chore_doc(chore) for chore in status.records.checklist],
+        checklist=[chore_doc(chore) for chore in whole_checklist(status)],
         pools=[_row(status, pool, inside.get(name, ""), untested) for name, pool in status.fleet.pools.items()],
     )
 

@@ -18,6 +18,7 @@ from support.paths import ROOT
 from monitor.model.settings import AlertmanagerAccess, NotifySettings
 from monitor.notify.collect import alerts_of
 from monitor.notify.notifier import Notifications
+from monitor.notify.receiver import Receiver
 from monitor.notify.receivers import RESEND, Alertmanager
 from monitor.records.alert_names import INCIDENT
 from monitor.store.sqlite import SqliteStore
@@ -35,7 +36,9 @@ def peer(tmp_path: Path) -> Iterator[servers.Alertmanager]:
 
 
 def pushing(*urls: str) -> Sender:
-    return Sender(tuple(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0)) for url in urls))
+    return Sender(
+        tuple(Receiver(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0))) for url in urls)
+    )
 
 
 async def test_alertmanager_accepts_and_resolves_pushed_alerts(peer: servers.Alertmanager) -> None:

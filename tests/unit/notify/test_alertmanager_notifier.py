@@ -12,16 +12,17 @@ from support import samples
 from support.alerting.receivers import NOW, Peer, Sender, without_confirm_delay
 
 from monitor.model.settings import AlertmanagerAccess
-from monitor.model.status import Delivery, Status
+from monitor.model.status import Delivery, Refusal, Status
 from monitor.model.verdict import Block, BlockCode, Health, Reaction, Subject, SubjectKind
 from monitor.notify.collect import alerts_of
+from monitor.notify.receiver import Receiver
 from monitor.notify.receivers import ALERTS_PATH, ENDS_AFTER, RESEND, Alertmanager
 from monitor.system.http import HttpClient
 
 
 def notifier(*peers: Peer, labels: Mapping[str, str] | None = None, **access: Any) -> Sender:
     settings = AlertmanagerAccess(**access)
-    found = [Alertmanager(settings, f"http://127.0.0.1:{number}", peer) for number, peer in enumerate(peers)]
+    found = [Receiver(Alertmanager(settings, f"http://127.0.0.1:{number}", peer)) for number, peer in enumerate(peers)]
     return Sender(tuple(found), labels or {})
 
 
@@ -89,7 +90,7 @@ async def test_a_peer_gets_missed_ends_of_alerts_once_it_is_back() -> None:
     peer.fail = False
     await send(sent, samples.all_healthy(NOW + 10.0), NOW + 10.0)
     (alert,) = peer.received
-    assert instant(alert["endsAt"]) == NOW + 5.0
+    assert instant(alert["endsAt"]) == NOW + 10.0
 
 
 @pytest.mark.anyio
@@ -242,7 +243,9 @@ async def test_failed_deliveries_are_counted() -> None:
     await send(sent, samples.conflict(), NOW)
     await send(sent, samples.conflict(NOW + 5.0), NOW + 5.0)
     (receiver,) = sent.receivers
-    assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=1, failures=2, last_success_at=None)
+    assert receiver.delivery == Delivery(
+        "http://127.0.0.1:0", 1, failures=2, refusal=Refusal(NOW, NOW + 5.0, "refused")
+    )
     peer.fail = False
     await send(sent, samples.all_healthy(NOW + 10.0), NOW + 10.0)
     assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=0, failures=2, last_success_at=NOW + 10.0)
@@ -268,7 +271,9 @@ async def test_delivery_works_with_the_real_http_client() -> None:
         await send({"type": "http.response.body", "body": b""})
 
     url = "http://alertmanager.example.com/prefix"
-    sender = Sender((Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0, app=alertmanager)),))
+    sender = Sender(
+        (Receiver(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0, app=alertmanager))),)
+    )
     await send(sender, samples.conflict(), NOW)
     await sender.close()
     ((path, body),) = bodies

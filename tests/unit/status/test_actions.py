@@ -144,7 +144,7 @@ def test_problem_that_becomes_urgent_has_the_link_in_slack_too() -> None:
     }
     alert = Alert({"alertname": "ArcMonitorMemberFailed", "severity": "page"}, annotations, NOW)
     alert = replace(alert, action=OfferedCommand("failover linux", "linux "))
-    update = AlertUpdate(alert, NOW, again=True, was=Severity.TICKET)
+    update = AlertUpdate(alert, NOW, was=Severity.TICKET)
     linked = with_action_link(update, Links(lambda: (KEY,), PAGE, FakeClock(NOW)))
     before, after = (message([one], PAGE) for one in (update, linked))
     assert after.startswith(f"{before}\n<{PAGE}/act?token=")
