@@ -18,6 +18,7 @@ from msgspec import Raw, Struct
 from monitor.model.ports import Archived
 from monitor.model.records import KEPT_DAYS, NO_SAMPLE, SLOT, Chore, JobIncident, Mark, Sample
 from monitor.model.text import DAY, HOUR
+from monitor.records.samples.curves import Curve
 
 T = TypeVar("T")
 
@@ -25,6 +26,7 @@ log = structlog.get_logger(__name__)
 
 INCIDENTS: Final = "incidents"
 CHORES: Final = "chores"
+CURVES: Final = "curves"
 OPEN_SLOT: Final = "slot"
 
 LARGEST: Final = 900_000
@@ -147,6 +149,14 @@ class Archive:
         while len(data := packed(kept)) > LARGEST:
             kept = kept[len(kept) // 4 + 1 :]
         await self._store.archive(INCIDENTS, data)
+
+    async def curves(self) -> dict[str, Curve]:
+        """Return the stored curves by the id of their incident."""
+        return unpacked(CURVES, await self._store.archived(CURVES), dict[str, Curve]) or {}
+
+    async def save_curves(self, curves: Mapping[str, Curve]) -> None:
+        """Replace the stored curves."""
+        await self._store.archive(CURVES, packed(curves))
 
     async def chores(self) -> tuple[Chore, ...]:
         """Return the stored lines of the checklist."""

@@ -29,6 +29,7 @@ from monitor.records.checklist import UNTESTED, Checklist
 from monitor.records.incidents.tracker import IncidentTracker
 from monitor.records.queue.record import record_jobs
 from monitor.records.queue.runners import runners_of
+from monitor.records.samples.curves import Curve, Curves
 from monitor.records.samples.sampling import CycleSamples, Sampler
 from monitor.records.samples.trends import objective_since, with_sample
 from monitor.records.store_id import store_id
@@ -79,6 +80,9 @@ class Keeper:
         self._chores: tuple[Chore, ...] = ()
         self._saved_chores: tuple[Chore, ...] = ()
         self._saved_at = -math.inf
+        self._curves = Curves()
+        self._saved_curves: Mapping[str, Curve] | None = None
+        self._curves_saved_at = -math.inf
         self._retry_at = -math.inf
 
     async def update(self, status: Status, clusters: Mapping[str, ClusterJobs] | None = None) -> Records:
@@ -94,6 +98,7 @@ class Keeper:
         entries = () if status.follows else self._tracker.update(status, self._jobs, step)
         self._entries.extend(entries if status.leader else ())
         self._add(status, step)
+        self._curves.read(status.at, self._jobs)
         incidents = self._tracker.incidents
         checklist = self._checklist.update(status, incidents)
         self._chores = tuple(chore for chore in checklist if chore.code == UNTESTED)
@@ -114,7 +119,7 @@ class Keeper:
 
     async def flush(self) -> None:
         """Write the unfinished slot and the incidents; for the leader before it stops."""
-        self._saved_at = self._slot_saved_at = -math.inf
+        self._saved_at = self._slot_saved_at = self._curves_saved_at = -math.inf
         await self._write(self._at, open_slot=True)  # shows the next process which pools had a backlog
         self._close_slot(leader=True)
         await self._write(self._at, open_slot=False)
@@ -122,7 +127,7 @@ class Keeper:
     def _note_leader(self, status: Status) -> None:
         """Begin a new slot after another leader, which has stored the time until now itself."""
         if status.follows:
-            self._other_leader, self._continues = True, False
+            self._other_leader, self._continues, self._saved_curves = True, False, None
         elif status.leader and self._other_leader:
             self._other_leader = False
             self._close_slot(leader=False)
@@ -219,6 +224,8 @@ class Keeper:
                 await self._store.record(*self._entries)
                 self._entries.clear()
             await self._write_samples(now, open_slot=open_slot)
+            if self._read_at is not None and not self._followed:
+                await self._write_curves(incidents, now, SAVE_SLOT_EVERY if open_slot else SLOT)
         except MonitorError as error:
             self._failed("failed to write history", error, now)
 
@@ -236,6 +243,15 @@ class Keeper:
         if open_slot and not 0 <= now - self._slot_saved_at < every:
             await self._archive.save_open_slot(self._open_slot(self._since))
             self._slot_saved_at, self._slot_saved_jobs = now, jobs
+
+    async def _write_curves(self, incidents: tuple[JobIncident, ...], now: float, every: float) -> None:
+        if 0 <= now - self._curves_saved_at < every or all(incident.resolved for incident in incidents):
+            return
+        if self._saved_curves is None:
+            self._saved_curves = await self._archive.curves()
+        curves = self._curves.extended(self._saved_curves, incidents)
+        await self._archive.save_curves(curves)
+        self._saved_curves, self._curves_saved_at = curves, now
 
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:

@@ -194,6 +194,30 @@ class SeriesDoc(Struct, frozen=True):
     estimated: bool
 
 
+class JobCountsDoc(Struct, frozen=True):
+    """The most jobs that were ``queued`` (a lower bound) and ``running`` in the step that begins ``at``."""
+
+    at: int
+    queued: int | None
+    running: int | None
+
+
+class IncidentSeriesDoc(Struct, frozen=True):
+    """The jobs of an incident's ``pools``, from shortly before it until shortly after its last affected job.
+
+    ``marks`` are its switches in that time, and ``reruns`` the times at which arc-monitor began to re-run jobs.
+    """
+
+    incident: str
+    pools: list[str]
+    since: float
+    until: float
+    step: int
+    points: list[JobCountsDoc]
+    marks: list[MarkDoc]
+    reruns: list[float]
+
+
 class UsageDoc(Struct, frozen=True):
     """Runner hours in a region, and the part of them without a job. Costs are null without a configured price."""
 

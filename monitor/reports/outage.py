@@ -1,17 +1,32 @@
 """Write the page of an incident in Markdown: its state, what is left to do, and its timeline."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from urllib.parse import quote
 
 from monitor.model.records import JobIncident
-from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
+from monitor.model.switch import DAEMON, HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
 from monitor.model.text import clock, date, day, duration, quoted
 from monitor.records.incidents.text import state_name
 from monitor.records.older_entries import cause_and_remedy
+from monitor.records.views.incident_series import RERUN_ENDED, switches_of
 from monitor.records.views.overview import incident_doc
+from monitor.records.wording import kind_name, outcome_name
 from monitor.reports.report import NOTHING, code, left, names, prose, remarked
-from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals, reruns
+from monitor.reports.timeline import (
+    Milestone,
+    Stage,
+    move,
+    of_incident,
+    of_switch,
+    oldest_first,
+    ordered,
+    proposals,
+    reruns,
+)
 
 _CAUSES = frozenset({IncidentEvent.BEGAN, IncidentEvent.CHANGED})
+_RERUN_BEGUN = "Began to re-run workflow runs, which are listed below"
+_MAY_BE_FEWER = "A run counts as re-run once GitHub has accepted that, and is left alone if its jobs start first."
 _OF_JOBS = frozenset({IncidentEvent.WAITS, IncidentEvent.EASED})
 
 
@@ -22,6 +37,8 @@ def outage(
     pools: Mapping[str, PoolState],
     now: float,
     recorded: Sequence[JobIncident] = (),
+    *,
+    links: bool = False,
 ) -> str:
     """Return the page of an incident as Markdown; empty if neither the history nor the records have it.
 
@@ -32,13 +49,14 @@ def outage(
         pools: current desired state.
         now: current time.
         recorded: the incidents of the records, which know what happened to the jobs.
+        links: link to the status page's reports of switches, instead of naming the commands that print them.
     """
     own = [entry for entry in oldest_first(history) if entry.incident == incident]
     onset = onset_of(incident)
     if onset is None:
         return ""
     if (record := next((one for one in recorded if one.id == incident), None)) is not None:
-        return _of_record(record, history, switches, pools, now)
+        return _of_record(record, history, switches, pools, now, links=links)
     if not own:
         return ""
     # The record has expired, or an older version has notified of a fault without one.
@@ -53,7 +71,8 @@ def outage(
         _state(own, onset, over, affected, now),
         _to_do(causes[-1] if causes else own[-1], during, pools, over),
         "## Timeline (UTC)\n\n" + _table(ordered(found), onset),
-        _switches(during),
+        _switches(during, links=links),
+        _reruns(history, involved, (onset, over or now)),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
 
@@ -64,10 +83,12 @@ def _of_record(
     switches: Sequence[Intent],
     pools: Mapping[str, PoolState],
     now: float,
+    *,
+    links: bool,
 ) -> str:
     """Return the page of an incident that affected jobs. It follows the incident until its cause is gone."""
     doc, end = incident_doc(jobs), jobs.closed_at or now
-    during = [one for one in switches if _belongs_to(one, jobs)]
+    during = switches_of(jobs, switches)
     # The entry of its end is written minutes after the last job was affected.
     entries = [entry for entry in history if entry.incident != jobs.id or entry.what in _CAUSES]
     found = [
@@ -88,15 +109,10 @@ def _of_record(
         f"**Response:** {prose(doc.response)}" if doc.response else "",
         _list_to_do(to_do),
         "## Timeline (UTC)\n\n" + _table(ordered(found), jobs.started_at),
-        _switches(during),
+        _switches(during, links=links),
+        _reruns(history, jobs.pools, (jobs.started_at, end)),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
-
-
-def _belongs_to(switch: Intent, incident: JobIncident) -> bool:
-    """Return whether a switch began during an incident. The record names only its first switches."""
-    while_affected = incident.started_at <= switch.created_at <= incident.affected_at
-    return switch.id in incident.switches or (while_affected and bool({*switch.pools} & {*incident.pools}))
 
 
 def _endings(incident: JobIncident) -> Iterator[Milestone]:
@@ -124,14 +140,50 @@ def _milestones(
     period: tuple[float, float],
 ) -> list[Milestone]:
     between = [entry for entry in history if period[0] <= entry.at <= period[1]]
-    found = [*of_incident(incident, history), *proposals(between, pools), *reruns(between, pools)]
+    found = [*of_incident(incident, history), *proposals(between, pools), *_reasons(during)]
+    found += (Milestone(entry.at, Stage.RERUN, _RERUN_BEGUN) for entry in reruns(between, pools))
     for number, switch in enumerate(during):
         found += of_switch(switch, [*during[number + 1 :], *(one for one in switches if one not in during)], history)
     return found
 
 
-def _switches(during: Sequence[Intent]) -> str:
-    return "## Switches\n\n" + "\n".join(f"- `arc-monitor report {code(one.id)}`" for one in during) if during else ""
+def _reasons(during: Sequence[Intent]) -> Iterator[Milestone]:
+    """Yield why the daemon sent jobs to another cluster than before. A second outage doesn't change the cause."""
+    target: tuple[str, ...] = ()
+    for switch in during:
+        if switch.automatic and switch.reason and switch.target and switch.target != target:
+            yield Milestone(switch.created_at, Stage.DETECTION, switch.reason)
+        target = switch.target or target
+
+
+def _switches(during: Sequence[Intent], *, links: bool) -> str:
+    lines = []
+    for switch in during:
+        title = f"{kind_name(switch.kind).capitalize()} at {clock(switch.created_at)}"
+        outcome = "in progress" if switch.outcome is None else outcome_name(switch.outcome)
+        about = f"{prose(move(switch))} ({outcome})"
+        if links:
+            lines.append(f"- [{title}](/switches/{quote(switch.id, safe='')}): {about}")
+        else:
+            lines.append(f"- {title}: {about}. `arc-monitor report {code(switch.id)}`")
+    return "## Switches\n\n" + "\n".join(lines) if lines else ""
+
+
+def _reruns(history: Sequence[HistoryEntry], pools: Sequence[str], period: tuple[float, float]) -> str:
+    """Return what became of each run. Not all that a re-run begins with are re-run, as their jobs may still start."""
+    ends = [entry for entry in oldest_first(history) if entry.what == RERUN_ENDED]
+    parts = []
+    for begun in reruns((entry for entry in history if period[0] <= entry.at <= period[1]), pools):
+        same = (begun.pool, begun.intent, begun.by)
+        end = next((end for end in ends if end.at >= begun.at and (end.pool, end.intent, end.by) == same), None)
+        if end is None:
+            parts.append(f"In progress since {clock(begun.at)}. {remarked(begun.sentence)} {_MAY_BE_FEWER}")
+            continue
+        ends.remove(end)
+        by = "" if begun.by in {"", DAEMON} else f" at the request of {prose(begun.by)}"
+        parts.append(f"Begun at {clock(begun.at)}{by}:")
+        parts.append("\n".join(f"- {remarked(line)}" for line in end.sentence.splitlines()))
+    return "## Re-runs\n\n" + "\n\n".join(parts) if parts else ""
 
 
 def _pools(pools: Sequence[str]) -> str:

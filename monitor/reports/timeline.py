@@ -12,12 +12,12 @@ from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, S
 from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
 from monitor.records.queue.record import record_jobs
+from monitor.records.views.incident_series import RERUN_BEGUN
 from monitor.records.wording import outcome_name, verdict_event
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.status.pools import pool_flow_doc
 
 _PROPOSED = "decided propose"
-_RERUN = "rescue begun"
 
 
 class Stage(StrEnum):
@@ -145,11 +145,9 @@ def proposals(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterat
         yield Milestone(at, Stage.DECISION, f"{first.sentence}{also}")
 
 
-def reruns(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterator[Milestone]:
-    """Yield the re-runs that the daemon began for these pools, by itself or on request."""
-    for entry in history:
-        if entry.what == _RERUN and concerns(entry, pools):
-            yield Milestone(entry.at, Stage.RERUN, entry.sentence)
+def reruns(history: Iterable[HistoryEntry], pools: Collection[str]) -> list[HistoryEntry]:
+    """Return the entries of the re-runs that the daemon began for these pools, by itself or on request."""
+    return [entry for entry in oldest_first(history) if entry.what == RERUN_BEGUN and concerns(entry, pools)]
 
 
 def ordered(found: Iterable[Milestone]) -> list[Milestone]:
@@ -170,7 +168,8 @@ def move(switch: Intent) -> str:
 def _returns(later: Intent, switch: Intent) -> bool:
     """Return whether a later switch has brought a pool back to where the first one took it from."""
     shared = {*later.pools} & {*switch.pools} and {*later.target} & {*switch.source}
-    return bool(shared) and later.created_at > switch.created_at and later.outcome is Outcome.DONE
+    done = later.created_at > switch.created_at and later.outcome is Outcome.DONE
+    return bool(shared) and done and not later.kind.routine  # after an overflow, the other cluster is still active
 
 
 def _steps(switch: Intent) -> Iterator[Milestone]:

@@ -396,9 +396,20 @@ def member_doc(
         flow=flow_doc(assessment.flows.get(member.name), status.at),
         starts=_starts(assessment, member.name),
         state=assessment.flows.get(member.name, UNKNOWN_FLOW).service,
-        pipeline=_pipeline_doc(assessment.pipelines.get(member.name)),
+        pipeline=_pipeline_doc(_with_recorded_queue(status, member)),
         job_evidence=evidence_doc(status.member_records.get(member.name)),
     )
+
+
+def _with_recorded_queue(status: Status, member: Member) -> Pipeline | None:
+    """Return a member's pipeline with its part of the pool's queued jobs, so that both numbers agree."""
+    pipeline, jobs = status.assessment.pipelines.get(member.name), status.records.jobs.get(member.pool)
+    if pipeline is None or jobs is None:
+        return pipeline
+    queued: int | None = sum(job.member == member.name for job in jobs.waiting)
+    if not queued and None in {pipeline.queued, jobs.queued}:
+        queued = None
+    return pipeline if queued == pipeline.queued else replace(pipeline, queued=queued)
 
 
 @lru_cache(maxsize=256)  # most members of a large fleet have the same few counts

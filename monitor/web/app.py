@@ -21,6 +21,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
 from monitor.model.switch import onset_of
+from monitor.reports import incident as switch_report
 from monitor.reports import outage
 from monitor.status.actions import PATH as ACT
 from monitor.status.schema import HistoryDoc, StatusDocument
@@ -99,8 +100,6 @@ HEALTH = ("/healthz", "/readyz")
 PIECE = 64 * 1024
 """Bytes of a response that are sent at a time."""
 
-INCIDENT_HISTORY = 10_000
-"""History entries that are searched for an incident: all that a store keeps."""
 
 STREAM_LASTS = 3600.0
 """Seconds after which an event stream ends; active clients reconnect, and dead ones free their place."""
@@ -137,6 +136,7 @@ def app(
     routes: list[BaseRoute] = [
         *(Route(path, pages.page) for path in VIEWS),
         Route("/incidents/{incident}", pages.incident),
+        Route("/switches/{switch}", pages.switch),
         Route(runbooks.PATH, runbooks.runbook),
         Route("/api/v1/status", pages.status),
         Route("/api/v1/history", pages.history),
@@ -256,17 +256,30 @@ class _Pages:
         if self.store is None or onset is None:
             return PlainTextResponse("incident not found\n", 404)
         try:
-            history = await self.store.history(limit=INCIDENT_HISTORY)
+            history = await self.store.history(limit=records.WHOLE_HISTORY)
             switches, pools = await self.store.intents(since=onset), await self.store.pools()
         except MonitorError:  # the reason contains paths
             return PlainTextResponse("can't read the store; see the daemon's log\n", 503, {"Retry-After": "15"})
         published = self.publisher.newest
         recorded = published.records.incidents if published else ()
-        text = await asyncio.to_thread(outage, name, history, switches, pools, self.clock.now(), recorded)
+        text = await asyncio.to_thread(outage, name, history, switches, pools, self.clock.now(), recorded, links=True)
         if not text:
             return PlainTextResponse("incident not found; it may have expired from the history\n", 404)
         waiting = [one for one in published.approvals if one.incident == name] if published else []
         return _html(await asyncio.to_thread(self.shell.incident, name, text, waiting))
+
+    async def switch(self, request: Request) -> Response:
+        """Return the report of a switch, for as long as the store has it."""
+        try:
+            intent = await self.store.intent(request.path_params["switch"]) if self.store else None
+            if self.store is None or intent is None:
+                return PlainTextResponse("switch not found; it may have expired from the history\n", 404)
+            history = await self.store.history(limit=records.WHOLE_HISTORY)
+            later, pools = await self.store.intents(since=intent.created_at), await self.store.pools()
+        except MonitorError:  # the reason contains paths
+            return PlainTextResponse("can't read the store; see the daemon's log\n", 503, {"Retry-After": "15"})
+        text = await asyncio.to_thread(switch_report, intent, history, None, pools, later)
+        return _html(await asyncio.to_thread(self.shell.switch, intent.id, text))
 
     async def metrics(self, request: Request) -> Response:
         """Return the newest cycle's metrics, which its first scrape renders; 503 if they are stale."""

@@ -20,12 +20,13 @@ from monitor.model.errors import MonitorError
 from monitor.model.fleet import Pool
 from monitor.model.job_log import JobFilter, Outcome
 from monitor.model.ports import Clock, Store
-from monitor.model.records import KEPT_DAYS
+from monitor.model.records import KEPT_DAYS, JobIncident
 from monitor.model.text import DAY
 from monitor.records.archive import Archive
 from monitor.records.job_log.reader import JobLog
-from monitor.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
+from monitor.records.schema import IncidentDoc, IncidentSeriesDoc, ReviewDoc, SeriesDoc
 from monitor.records.views.capacity import limits_in, question_for, rows_by_pool, rows_to_replay
+from monitor.records.views.incident_series import incident_series
 from monitor.records.views.job_list import JobsDoc, list_jobs
 from monitor.records.views.overview import incident_doc
 from monitor.records.views.review import review
@@ -36,15 +37,28 @@ from monitor.web.background import in_background
 from monitor.web.publisher import Published, Publisher
 
 INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"
+INCIDENT_SERIES = f"{INCIDENT}/series"
 SERIES, REPORT = "/api/v1/series", "/api/v1/report"
 JOBS, CAPACITY = "/api/v1/jobs", "/api/v1/capacity"
 FLEET_CAPACITY = "/api/v1/capacity/fleet"
 
-TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc, JobsDoc, CapacityDoc, FleetCapacityDoc)
+TYPES = (
+    list[IncidentDoc],
+    IncidentDoc,
+    SeriesDoc,
+    ReviewDoc,
+    JobsDoc,
+    CapacityDoc,
+    FleetCapacityDoc,
+    IncidentSeriesDoc,
+)
 """The response types of these paths."""
 
 MOST_REPORTS, MOST_CHARTS = 4, 32
 """Maximum number of running or waiting requests."""
+
+WHOLE_HISTORY = 10_000
+"""History entries that are searched for an incident or a switch: all that a store keeps."""
 
 REPORT_CACHED_FOR, CAPACITY_CACHED_FOR = 60.0, 600.0
 _CACHED_REPORTS, _CACHED_CAPACITIES = 8, 256
@@ -133,6 +147,7 @@ class RecordsApi:
         handlers = {
             INCIDENTS: self._incidents,
             INCIDENT: self._incident,
+            INCIDENT_SERIES: self._incident_series,
             SERIES: self._series,
             REPORT: self._report,
             JOBS: self._jobs,
@@ -165,10 +180,13 @@ class RecordsApi:
         return [incident_doc(incident, published.approvals) for incident in found]
 
     async def _incident(self, request: Request, published: Published) -> IncidentDoc:
-        for incident in published.records.incidents:
-            if incident.id == request.path_params["incident"]:
-                return incident_doc(incident, published.approvals)
-        raise _RefusedError(404, "incident not found")
+        return incident_doc(_incident(request, published), published.approvals)
+
+    async def _incident_series(self, request: Request, published: Published) -> IncidentSeriesDoc:
+        incident, store = _incident(request, published), self._with_store()
+        async with self._charts.turn():
+            switches, history = await store.intents(since=incident.started_at), await store.history(limit=WHOLE_HISTORY)
+            return await incident_series(Archive(store), incident, switches, history, self._clock.now())
 
     async def _series(self, request: Request, published: Published) -> SeriesDoc:
         name, now = request.query_params.get("range", "day"), self._clock.now()
@@ -250,6 +268,13 @@ def _question(published: Published, pool: Pool) -> Question:
     return question_for(published.fleet, pool, limits, state.active if state else (), published.records.incidents)
 
 
+def _incident(request: Request, published: Published) -> JobIncident:
+    for incident in published.records.incidents:
+        if incident.id == request.path_params["incident"]:
+            return incident
+    raise _RefusedError(404, "incident not found")
+
+
 def _pool(request: Request, published: Published) -> Pool:
     if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
         raise _RefusedError(404, "pool not found")
@@ -297,12 +322,13 @@ def _job_filter(request: Request, now: float) -> JobFilter:
 
 def paths(*schemas: Any) -> dict[str, Any]:
     """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
-    incidents, incident, of_pool, report, jobs, of_capacity, of_fleet = schemas
+    incidents, incident, of_pool, report, jobs, of_capacity, of_fleet, of_incident = schemas
     bad_since = {"400": "since is not a valid duration"}
     invalid = {"400": "a parameter is invalid"}
     busy = {"429": "too many requests are waiting; retry after the seconds in Retry-After"}
     pool = _parameter("pool", "pool name")
-    ranges = _parameter("range", "day (5-minute steps), week (1-hour steps) or month (30 days, 6-hour steps)")
+    ranges = _parameter("range", "hour or day (5-minute steps), week (1-hour steps) or month (30 days, 6-hour steps)")
+    incident_id = _parameter("incident", "incident ID") | {"in": "path", "required": True}
     return {
         INCIDENTS: _get(
             "incidents", "Open and past incidents, newest first", incidents, [pool, _since(_ALL)], bad_since
@@ -311,8 +337,15 @@ def paths(*schemas: Any) -> dict[str, Any]:
             "incident",
             "A single incident",
             incident,
-            [_parameter("incident", "incident ID") | {"in": "path", "required": True}],
+            [incident_id],
             {"404": "incident not found"},
+        ),
+        INCIDENT_SERIES: _get(
+            "incidentSeries",
+            "Time series of the queued and running jobs during an incident, with its switches and re-runs",
+            of_incident,
+            [incident_id],
+            {"404": "incident not found, or history is not available on this server"} | busy,
         ),
         SERIES: _get(
             "series",

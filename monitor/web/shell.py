@@ -40,8 +40,13 @@ class Shell:
     def incident(self, name: str, markdown: str, approvals: list[ApprovalDoc]) -> str:
         """Return the page of an incident, with the switches that wait for approval below its heading."""
         heading, end, rest = rendered(markdown).partition("</h1>")
+        rest = rest.replace("<h2>Re-runs</h2>", '<h2 id="re-runs">Re-runs</h2>')  # the chart links to it
         waiting = "".join(map(self._approval, approvals))
         return self.page(f'<article class="card incident">{heading}{end}{waiting}{rest}</article>', f"Incident {name}")
+
+    def switch(self, name: str, markdown: str) -> str:
+        """Return the page of a switch."""
+        return self.page(f'<article class="card incident switch">{rendered(markdown)}</article>', f"Switch {name}")
 
     def _approval(self, approval: ApprovalDoc) -> str:
         button = f'<a class="button" href="{ACT}?{urlencode({"proposal": approval.id})}">Review and approve</a>'

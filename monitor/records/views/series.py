@@ -13,7 +13,7 @@ from monitor.records.samples.trends import P95
 from monitor.records.schema import MarkDoc, PointDoc, SeriesDoc
 from monitor.records.views.overview import incident_doc
 
-RANGES: Final = {"day": (DAY, SLOT), "week": (7 * DAY, HOUR), "month": (30 * DAY, 6 * HOUR)}
+RANGES: Final = {"hour": (HOUR, SLOT), "day": (DAY, SLOT), "week": (7 * DAY, HOUR), "month": (30 * DAY, 6 * HOUR)}
 """Length and step of each range, in seconds."""
 
 

@@ -10,12 +10,13 @@ function decoded(text) {
   }
 }
 
-/** Return the view of a path, and the pool or incident that it is about. */
+/** Return the view of a path, and the pool, incident or switch that it is about. */
 export function route(path = location.pathname) {
   const [, first, ...rest] = path.split("/");
   const name = decoded(rest.join("/"));
   if (first === "pools") return { view: "pool", name };
   if (first === "incidents" && name) return { view: "incident", name };
+  if (first === "switches") return { view: "switch", name };
   return { view: first || "overview", name };
 }
 

@@ -1,6 +1,6 @@
 // Time series as SVG. Charts are drawn at their size in pixels, so that text stays readable on a phone.
 
-import { svg } from "./dom.js";
+import { h, svg } from "./dom.js";
 import { clock, day, span } from "./time.js";
 
 const LEFT = 44;
@@ -9,15 +9,20 @@ const TOP = 20;
 const BOTTOM = 22;
 const HOUR = 3600;
 const DURATIONS = [0, 10, 30, 60, 120, 300, 900, 1800, HOUR, 4 * HOUR, 12 * HOUR, 24 * HOUR];
-const TIME_STEPS = [3, 6, 12, 24, 48, 120, 240].map((hours) => hours * HOUR);
+const TIME_STEPS = [60, 120, 300, 600, 900, 1800, ...[1, 3, 6, 12, 24, 48, 120, 240].map((hours) => hours * HOUR)];
 const LABEL_WIDTH = 72;
 const CARD_PADDING = 34;
 const NARROWEST = 200;
 
-/** Return the width of a chart that fills a card. */
-export function cardWidth() {
-  const view = document.getElementById("view");
-  return Math.max(NARROWEST, view.clientWidth - 2 * parseFloat(getComputedStyle(view).paddingLeft) - CARD_PADDING);
+/** Return the width of a chart that fills a card, or this `card` if it has a padding of its own. */
+export function cardWidth(card = null) {
+  const inside = (element) => element.clientWidth - 2 * parseFloat(getComputedStyle(element).paddingLeft);
+  return Math.max(NARROWEST, card ? inside(card) : inside(document.getElementById("view")) - CARD_PADDING);
+}
+
+/** Return an entry of a legend. */
+export function key(name, label, value) {
+  return h("span", {}, h("span", { class: `key ${name}` }), label, value ? [" ", value] : null);
 }
 
 /** Logarithmic, so that one outage does not flatten the rest of the month. */
@@ -51,13 +56,13 @@ export function timeAt(series, width, position) {
 }
 
 /**
- * Return a chart of a pool's series.
+ * Return a chart of a series.
  *
  * `layers` are `{field, shape, name}` with the shape line, steps, area or bars. `bands` are `{from, to, name}`, `marks` are
- * `{at, label}`, `threshold` is a value that gets a dashed line, and `cursor` is the selected point. With `daily`,
- * each label names the day below which it stands.
+ * `{at, label, name}` with labels at least `labelWidth` apart, `threshold` is a value that gets a dashed line, and
+ * `cursor` is the selected point. With `daily`, each label names the day below which it stands.
  */
-export function chart(series, { width, height, axis, layers, bands, marks, threshold, cursor, description, daily = false }) {
+export function chart(series, { width, height, axis, layers, bands, marks, threshold, cursor, description, daily = false, labelWidth = LABEL_WIDTH }) {
   const floor = height - BOTTOM;
   const x = (at) => round(LEFT + Math.min(1, Math.max(0, (at - series.since) / (series.until - series.since))) * (width - LEFT - RIGHT));
   const y = (value) => round(floor - axis.share(value) * (floor - TOP));
@@ -73,10 +78,10 @@ export function chart(series, { width, height, axis, layers, bands, marks, thres
     times.map((at) => svg("text", { x: x(daily ? at + series.step / 2 : at), y: height - 5, "text-anchor": "middle" }, at % (24 * HOUR) ? clock(at) : day(at))),
     [...layers].reverse().map((layer) => drawLayer(series, layer, x, y)),
     threshold ? across("threshold", threshold) : null,
-    marks.map(({ at, label }) => {
-      const room = label && x(at) - labelled >= LABEL_WIDTH;
+    marks.map(({ at, label, name }) => {
+      const room = label && x(at) - labelled >= labelWidth;
       if (room) labelled = x(at);
-      return [upright("mark", at), room ? svg("text", { class: "mark-label", x: Math.min(x(at), width - 36), y: 11, "text-anchor": "middle" }, label) : null];
+      return [upright(name ? `mark mark-${name}` : "mark", at), room ? svg("text", { class: "mark-label", x: Math.min(x(at), width - Math.max(12, labelWidth / 2)), y: 11, "text-anchor": "middle" }, label) : null];
     }),
     cursor ? upright("cursor", cursor.at + series.step / 2) : null);
 }

@@ -15,9 +15,9 @@ export function clusters(status) {
   const all = status.regions.flatMap((region) => region.clusters);
   all.sort((a, b) => rank(HEALTH, healths.get(a.name)) - rank(HEALTH, healths.get(b.name)));
   return [
-    heading("Clusters", `${count(all.length, "cluster")} in ${count(status.regions.length, "region")}, plus GitHub and arc-monitor itself.`),
+    heading("Clusters", `${count(all.length, "cluster")} in ${count(status.regions.length, "region")}, plus ${status.github.length || status.status_page ? "GitHub and " : ""}arc-monitor itself.`),
     card("Runner clusters", null, all.map((item) => cluster(status, item, healths.get(item.name), item.members.map((name) => members.get(name)).filter(Boolean)))),
-    card("GitHub", null, status.github.map(connection), statusPage(status.status_page)),
+    status.github.length || status.status_page ? card("GitHub", null, status.github.map(connection), statusPage(status.status_page)) : null,
     card("arc-monitor", null, daemon(status)),
   ];
 }

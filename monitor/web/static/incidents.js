@@ -3,6 +3,7 @@
 import { option, withOptions } from "./address.js";
 import { resource } from "./api.js";
 import { h } from "./dom.js";
+import { incidentChart } from "./incident-chart.js";
 import { badge, card, command, empty, enabled, external, figures, heading, outlook, poolLink, quiet, sign, withCode, withCommands } from "./parts.js";
 import { due, now, span, stamp } from "./time.js";
 import { INCIDENT, count, sentence, term } from "./words.js";
@@ -87,13 +88,20 @@ export function pastIncidents(items) {
 
 const served = document.querySelector("article.incident")?.cloneNode(true);
 
-/** Return the page of one incident. The server renders it, so that it works without scripts; this keeps it current. */
-export function incident(status, id) {
+/** Return the page's report. The server renders it, so that it works without scripts; this keeps it current. */
+export function report() {
   const read = async (response) => new DOMParser().parseFromString(await response.text(), "text/html").querySelector("article.incident");
   const article = resource(location.pathname, 15, read).data ?? served;
+  return article ? document.importNode(article, true) : empty("Loading…");
+}
+
+/** Return the page of one incident, with its chart above the timeline. */
+export function incident(status, id) {
+  const article = report();
   const record = resource("/api/v1/incidents", 15).data?.find((item) => item.id === id);
+  if (record) article.querySelector("h2:has(+ table)")?.before(incidentChart(record));
   return [
-    article ? document.importNode(article, true) : empty("Loading…"),
+    article,
     record ? card("Affected pools", external(record.runbook_url, "Runbook"), h("ul", { class: "card-body chips" }, record.pools.map((name) => h("li", {}, poolLink(name))))) : null,
   ];
 }

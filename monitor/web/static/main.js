@@ -7,16 +7,16 @@ import { capacity } from "./capacity.js";
 import { checklist } from "./checklist.js";
 import { clusters } from "./clusters.js";
 import { h, show } from "./dom.js";
-import { incident, incidents } from "./incidents.js";
+import { incident, incidents, report } from "./incidents.js";
 import { overview } from "./overview.js";
 import { pool } from "./pool.js";
 import { disconnected, overall } from "./summary.js";
 import { tick } from "./time.js";
 import { usage } from "./usage.js";
 
-const VIEWS = { overview, pool, usage, capacity, incidents, incident, checklist, clusters, activity };
+const VIEWS = { overview, pool, usage, capacity, incidents, incident, checklist, clusters, activity, switch: report };
 const TABS = { overview: "Overview", usage: "Usage", capacity: "Capacity", incidents: "Incidents", checklist: "Checklist", clusters: "Clusters", activity: "Activity" };
-const PARENT = { pool: "overview", incident: "incidents" };
+const PARENT = { pool: "overview", incident: "incidents", switch: "activity" };
 const byId = (id) => document.getElementById(id);
 
 let arriving = true;
@@ -59,12 +59,12 @@ function navigated() {
   draw();
 }
 
-/** Follow a link to a view without loading the page again. The server renders incidents, so those are loaded. */
+/** Follow a link to a view without loading the page again. The server renders incidents and switches, so those are loaded. */
 function follow(event) {
   const link = event.target.closest("a[href^='/']");
   if (!link || !feed.status || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   const { view } = route(link.pathname);
-  if (!(view in VIEWS) || view === "incident") return;
+  if (!(view in VIEWS) || view === "incident" || view === "switch") return;
   event.preventDefault();
   const elsewhere = link.pathname !== location.pathname;
   history.pushState(null, "", link.href);

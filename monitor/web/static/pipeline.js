@@ -18,7 +18,7 @@ const MOST_WITHOUT_GAP = 4;
 export function pipelines({ members }) {
   const known = members.filter((member) => member.pipeline);
   const troubled = known.filter(({ pipeline }) => pipeline.gap || pipeline.unready_nodes);
-  const others = known.filter((member) => !troubled.includes(member) && (member.wanted !== "shut" || member.pipeline.requested));
+  const others = known.filter((member) => !troubled.includes(member) && (member.wanted !== "shut" || member.pipeline.requested || member.pipeline.queued));
   const shown = [...troubled, ...others.slice(0, MOST_WITHOUT_GAP)];
   if (!shown.length) return null;
   const note = others.length > MOST_WITHOUT_GAP ? quiet(`${shown.length} of ${members.length} clusters`) : null;

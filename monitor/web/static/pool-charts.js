@@ -1,14 +1,16 @@
-// The charts of a pool. They share one cursor, which follows the pointer or the arrow keys.
+// The charts of a pool.
 
-import { option, route, withOptions } from "./address.js";
-import { redraw, resource } from "./api.js";
-import { cardWidth, chart, countAxis, durationAxis, timeAt, unbroken } from "./chart.js";
+import { option, withOptions } from "./address.js";
+import { resource } from "./api.js";
+import { cardWidth, chart, countAxis, durationAxis, key, unbroken } from "./chart.js";
+import { cursorOf, moment } from "./cursor.js";
 import { h } from "./dom.js";
 import { card, empty, quiet } from "./parts.js";
-import { clock, day, span } from "./time.js";
+import { span } from "./time.js";
 import { ROUTINE, SWITCH, count, percent } from "./words.js";
 
-const RANGES = { day: "Day", week: "Week", month: "30 days" };
+const RANGES = { hour: "Hour", day: "Day", week: "Week", month: "30 days" };
+const FILLS_A_DAY = 6 * 3600;
 
 const QUEUE_TIME = [{ field: "p95", shape: "area", name: "main", label: "95th percentile" }, { field: "p50", shape: "line", name: "second", label: "Median" }];
 // If many intervals have no job, lines fall apart into dots. The median comes first, to be drawn on top.
@@ -20,31 +22,33 @@ const JOBS = [
 ];
 const FAILURES = [{ field: "failed", shape: "bars", name: "failed", label: "Failed" }];
 
-let cursorAt = null;
-
-function range() {
-  return Object.hasOwn(RANGES, option("range")) ? option("range") : "day";
+function load(pool, range) {
+  return resource(`/api/v1/series?${new URLSearchParams({ pool, range })}`, 60);
 }
 
-export function poolSeries(pool) {
-  return resource(`/api/v1/series?${new URLSearchParams({ pool, range: range() })}`, 60);
+/** Return the range in the address. Without one, it is the day once the data fills enough of it, and else the hour. */
+function range(pool) {
+  if (Object.hasOwn(RANGES, option("range"))) return option("range");
+  const { points = [], until } = load(pool, "day").data ?? {};
+  return points.length && until - points[0].at < FILLS_A_DAY ? "hour" : "day";
+}
+
+/** Return the incidents of the range, and at least those of a day. */
+export function poolIncidents(pool) {
+  return load(pool, range(pool) === "hour" ? "day" : range(pool)).data?.incidents ?? [];
 }
 
 export function poolCharts(pool, alone) {
-  const { data, error } = poolSeries(pool);
-  const cursor = data?.points.find((point) => point.at === cursorAt);
+  const { data, error } = load(pool, range(pool));
+  const cursor = cursorOf(data);
   const tools = [
     h("span", { class: "quiet grow" }, cursor ? moment(cursor.at) : data ? attainment(data.objective) : null),
-    h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(RANGES).map(([key, label]) =>
-      h("a", { href: withOptions({ range: key }), "aria-current": key === range() ? "true" : null }, label))),
+    h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(RANGES).map(([name, label]) =>
+      h("a", { href: withOptions({ range: name }), "aria-current": name === range(pool) ? "true" : null }, label))),
   ];
   if (!data) return card("History", tools, empty(error ? `Can't load the history: ${error}.` : "Loading…"));
   if (!data.points.length) return card("History", tools, empty("No data for this period yet."));
   return card("History", tools, h("div", { class: "card-body charts" }, charts(data, cursor), notes(data, alone), error ? h("p", { class: "tone-warn" }, `Can't update the history: ${error}.`) : null));
-}
-
-function moment(at) {
-  return `${day(at)}, ${clock(at)} UTC`;
 }
 
 function attainment({ achieved, jobs, within, estimated, coverage }) {
@@ -83,39 +87,7 @@ function bands({ points, step, incidents, until }) {
   ];
 }
 
-function key(name, label, value) {
-  return h("span", {}, h("span", { class: `key ${name}` }), label, value ? [" ", value] : null);
-}
-
 function notes(series, alone) {
   return h("p", { class: "legend" }, alone ? null : key("band-overflow", "Overflow"), key("band-incident", "Incident"), alone ? null : key("key-mark", "Switch"),
     quiet(`Times are in UTC. Job counts are the peak per ${span(series.step)} interval. Queue times are rounded up${series.estimated ? " and partly estimated" : ""}.`));
 }
-
-function select(point) {
-  if ((point?.at ?? null) === cursorAt) return;
-  cursorAt = point?.at ?? null;
-  redraw();
-}
-
-function pointed(event) {
-  const plot = event.target.closest?.(".plot");
-  if (!plot || route().view !== "pool") return document.activeElement.matches(".plot") || select(null);
-  const series = poolSeries(route().name).data;
-  const box = plot.getBoundingClientRect();
-  const at = timeAt(series, box.width, event.clientX - box.left);
-  return select(series.points.find((point) => point.at <= at && at < point.at + series.step));
-}
-
-document.addEventListener("pointermove", pointed);
-document.addEventListener("pointerdown", pointed);
-document.addEventListener("keydown", (event) => {
-  const move = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity }[event.key];
-  if (!move || event.altKey || event.metaKey || !event.target.matches(".view-pool .plot")) return;
-  event.preventDefault();
-  const { points } = poolSeries(route().name).data;
-  const index = points.findIndex((point) => point.at === cursorAt);
-  select(points[Math.max(0, Math.min(points.length - 1, (index < 0 ? points.length : index) + move))]);
-  const values = [...event.target.closest("figure").querySelectorAll(".legend > span")].map((item) => item.textContent);
-  document.dispatchEvent(new CustomEvent("announce", { detail: `${moment(cursorAt)}: ${values.join(", ")}` }));
-});

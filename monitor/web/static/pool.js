@@ -10,7 +10,7 @@ import { members } from "./members.js";
 import { notices } from "./notices.js";
 import { badge, card, dashboard, empty, facts, figures, fold, heading, hints, missing, outlook, quiet, state, withCode, withCommands } from "./parts.js";
 import { pipelines } from "./pipeline.js";
-import { poolCharts, poolSeries } from "./pool-charts.js";
+import { poolCharts, poolIncidents } from "./pool-charts.js";
 import { poolJobs } from "./pool-jobs.js";
 import { achieved, poolState } from "./pool-table.js";
 import { switchEntry } from "./switches.js";
@@ -23,7 +23,7 @@ export function pool(status, name) {
   if (!item) return [heading("Pool not found", `There is no pool named ${name}.`), empty(h("a", { href: "/" }, "Show all pools"))];
   const open = status.overview.incidents.filter((each) => each.id === row.incident);
   const mitigated = status.overview.mitigated.filter((each) => each.pools.includes(name));
-  const past = poolSeries(name).data?.incidents.filter(closed) ?? [];
+  const past = poolIncidents(name).filter(closed);
   const switches = allSwitches(status).filter((each) => each.pools.includes(name));
   // One cluster is a complete setup, so its page says nothing about failover.
   const alone = !item.can_fail_over;

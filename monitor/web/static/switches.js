@@ -1,7 +1,7 @@
 // One switch: its title, its steps, and the jobs that it left stranded.
 
 import { h } from "./dom.js";
-import { badge, command, external, facts, fold, quiet, sign, state } from "./parts.js";
+import { badge, command, enabled, external, facts, fold, quiet, sign, state } from "./parts.js";
 import { span, stamp, when } from "./time.js";
 import { OUTCOME, ROUTINE, SWITCH, count, listed, sentence, term } from "./words.js";
 
@@ -46,7 +46,7 @@ function details(item) {
       item.pools.length > 3 && ["Pools", listed(item.pools, 100)],
       item.note && ["Note", item.note],
       item.overrides.length && ["Overridden", item.overrides.join("; ")],
-      ["Full report", command(`arc-monitor report ${item.id}`)],
+      ["Full report", enabled("history") ? h("a", { href: `/switches/${encodeURIComponent(item.id)}` }, item.id) : command(`arc-monitor report ${item.id}`)],
     ]),
     h("h3", {}, "Steps"),
     h("ol", { class: "steps" }, item.steps.map(step)),

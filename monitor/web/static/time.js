@@ -28,9 +28,9 @@ export function span(seconds) {
   return `${Math.floor(whole / 86400)}d`;
 }
 
-/** Return the time of day in UTC: 08:15. */
-export function clock(at) {
-  return new Date(at * 1000).toISOString().slice(11, 16);
+/** Return the time of day in UTC: 08:15, or 08:15:30. */
+export function clock(at, withSeconds = false) {
+  return new Date(at * 1000).toISOString().slice(11, withSeconds ? 19 : 16);
 }
 
 /** Return the day in UTC: Jan 15. */

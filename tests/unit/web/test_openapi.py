@@ -37,6 +37,7 @@ SCENES = {
 OF_RECORDS = (
     records.INCIDENTS,
     records.INCIDENT,
+    records.INCIDENT_SERIES,
     records.SERIES,
     records.REPORT,
     records.JOBS,
