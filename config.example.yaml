@@ -230,6 +230,13 @@ thresholds:
   # pending_after, queue_age or serving_window is set.
   #learn_starts: true
 
+# What is read to show why runners don't work.
+evidence:
+  # Read the log of a runner that has no job and doesn't work. Lines that your own scripts wrote
+  # appear on the status page and in commands, and are never sent to a receiver. See
+  # docs/credentials.md.
+  #runner_logs: true
+
 # Automation limits across all pools, including limits on re-running stranded jobs.
 automation:
   # While this file exists, all writes to GitHub are disabled, including those from operator

@@ -177,6 +177,7 @@ def show(settings: Settings) -> str:
         **({"defaults": _values(settings.discovery.policy)} if settings.discovery.enabled else {}),
         "timing": _values(fleet.timing),
         "thresholds": _values(fleet.thresholds),
+        "evidence": {"runner_logs": all(access.runner_logs for access in settings.clusters.values())},
         "automation": _automation(settings),
         "status_page": _status_page(settings.status_page),
         "alertmanager": _receiver(settings.alertmanager),
@@ -258,7 +259,7 @@ def _app(app: AppKey) -> dict[str, Any]:
 
 
 def _cluster(fleet: Fleet, access: ClusterAccess) -> dict[str, Any]:
-    return {"region": fleet.clusters[access.name].region} | _written(_values(access, "name"))
+    return {"region": fleet.clusters[access.name].region} | _written(_values(access, "name", "runner_logs"))
 
 
 def _pool(pool: Pool) -> dict[str, Any]:

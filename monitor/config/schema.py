@@ -883,6 +883,16 @@ class AlertmanagerSection(Section):
     )
 
 
+class EvidenceSection(Section):
+    """What is read to show why runners don't work."""
+
+    runner_logs: bool = Field(
+        default=True,
+        description="Read the log of a runner that has no job and doesn't work. Lines that your own scripts wrote"
+        " appear on the status page and in commands, and are never sent to a receiver. See docs/credentials.md.",
+    )
+
+
 class LogSection(Section):
     """The log, on standard error."""
 
@@ -1186,6 +1196,9 @@ class Root(Section):
     thresholds: ThresholdsSection = Field(
         default=ThresholdsSection(),
         description="Thresholds for detecting problems. See docs/detection.md for the reasoning behind each default.",
+    )
+    evidence: EvidenceSection = Field(
+        default=EvidenceSection(), description="What is read to show why runners don't work."
     )
     automation: AutomationSection = Field(
         default=AutomationSection(),

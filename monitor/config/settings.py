@@ -209,6 +209,7 @@ def settings_of(root: Root, source: str) -> Settings:
                 controller_namespace=section.controller_namespace or "",
                 runner_namespaces=section.runner_namespaces,
                 listener_metrics=section.listener_metrics,
+                runner_logs=root.evidence.runner_logs,
             )
             for name, section in root.clusters.items()
         },

@@ -1,9 +1,11 @@
 """The runner pipeline of a scale set: from a queued job to a busy runner, and the step at which work is lost."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
+from monitor.model.private_lines import PrivateLines
 from monitor.model.text import count, name_list
 
 
@@ -138,17 +140,37 @@ class Inquiry:
     jobless: bool = False
 
 
+WITHHELD: Final = (
+    "lines that may contain secrets. To see them, open the pool on the status page or run arc-monitor check"
+)
+
+
 @dataclass(frozen=True, slots=True)
 class Quote:
-    """One redacted line from a cluster, and where it is from. If ``unread``, the text is why that failed.
+    """One redacted line from a cluster, and where it is from. Its ``text`` may be sent to any receiver.
 
-    ``error`` is whether it is from a runner's log, and shows that the runner can't work.
+    Attributes:
+        unread: the source could not be read, and the text is why.
+        error: it is a line of a log that reports an error.
+        private: lines that users' programs wrote. The text then only says where to see them.
     """
 
     source: str
     text: str
     unread: bool = False
     error: bool = False
+    private: PrivateLines | None = None
+
+    @classmethod
+    def of_private(cls, source: str, lines: Iterable[str], *, error: bool) -> "Quote":
+        """Return the quote that stands for lines which may not leave the installation."""
+        return cls(source, WITHHELD, error=error, private=PrivateLines(lines))
+
+    def revealed(self) -> "tuple[Quote, ...]":
+        """Return its private lines as ordinary quotes, or else itself. The result is for the operator's screen only."""
+        if self.private is None:
+            return (self,)
+        return tuple(Quote(self.source, line, error=self.error) for line in self.private.reveal())
 
     def __str__(self) -> str:
         return f"couldn't read the {self.source}: {self.text}" if self.unread else f"{self.source}: {self.text}"
@@ -191,6 +213,8 @@ class PipelineGap:
         quote = next((quote for quote in self.quotes if not quote.unread), None)
         if quote is None:
             return self.sentence
+        if quote.text == WITHHELD:
+            return f"{self.sentence} The {quote.source} has {WITHHELD}."
         text = quote.text.rstrip(". ")
         return f'{self.sentence} From the {quote.source}: "{text}".'
 

@@ -21,6 +21,7 @@ class ClusterAccess:
         controller_namespace: namespace of the ARC controller and its listeners; empty for all namespaces.
         runner_namespaces: namespaces of the AutoscalingRunnerSets; empty for all namespaces.
         listener_metrics: read the listeners' metrics through the API server's pod proxy.
+        runner_logs: read what the containers of runners without a job have written, to quote why they don't work.
     """
 
     name: str
@@ -30,6 +31,7 @@ class ClusterAccess:
     controller_namespace: str = ""
     runner_namespaces: tuple[str, ...] = ()
     listener_metrics: bool = False
+    runner_logs: bool = True
 
 
 @dataclass(frozen=True, slots=True)

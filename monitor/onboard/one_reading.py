@@ -64,7 +64,7 @@ async def diagnose(
         await clock.sleep(REPOLL_INTERVAL)
         polled = await asyncio.gather(*(_poll(probes[name], name, memory) for name in sorted(again)))
         # A poll that fails must not erase what the first one has shown.
-        newest |= {seen.cluster: seen for seen in polled if seen.scale_sets is not None}
+        newest |= {seen.cluster: _with_private_lines(seen) for seen in polled if seen.scale_sets is not None}
         followed_up = True
 
 
@@ -76,6 +76,15 @@ async def _poll(probe: KubernetesProbe, cluster: str, memory: Memory) -> Cluster
 def _with_jobless_runners(memory: Memory, fleet: Fleet) -> set[str]:
     """Return the clusters in which jobs have not been taken. The API server's history shows whether runners exit."""
     return {member.cluster for member in fleet.members if memory.members.get(member.name, NO_MEMBER).untaken}
+
+
+def _with_private_lines(seen: ClusterObservation) -> ClusterObservation:
+    """Return an observation that quotes all lines. A command prints to the operator's terminal, and sends nothing."""
+    quotes = (
+        replace(answer, lines=tuple(line for quote in answer.lines for line in quote.revealed()))
+        for answer in seen.quotes
+    )
+    return replace(seen, quotes=tuple(quotes))
 
 
 def _with_unsettled_listener(memory: Memory, thresholds: Thresholds) -> set[str]:

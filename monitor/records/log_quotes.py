@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from monitor.assess import Memory
 from monitor.model.board import Snapshot
 from monitor.model.kubernetes import NO_POD
+from monitor.model.pipeline import WITHHELD
 
 OMITTED = "see the status page"
 
@@ -14,7 +15,7 @@ def log_quotes(snapshot: Snapshot, memory: Memory) -> Iterator[str]:
     for cluster in snapshot.clusters.values():
         yield from (scale_set.controller_error for scale_set in cluster.scale_sets or ())
         yield from (trouble.message for trouble in cluster.runner_troubles or () if trouble.reason == NO_POD)
-        yield from (quote.text for answer in cluster.quotes for quote in answer.lines)
+        yield from (quote.text for answer in cluster.quotes for quote in answer.lines if quote.text != WITHHELD)
     for remembered in memory.clusters.values():
         for listener in remembered.listeners.values():
             yield from (ended.line for ended in (*listener.exits, listener.own_exit) if ended)

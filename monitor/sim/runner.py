@@ -588,7 +588,7 @@ class EphemeralRunner:
             self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
         refusals = self.arc.controller.secret_refusals
-        if refusal := refusals.get(self.scale_set.name) or refusals.get(""):
+        if refusal := refusals.get(self.scale_set.name) or refusals.get("", ""):
             error = f"failed to create secret: failed to create jit secret: {refusal}"
             self.arc.controller.log_returned("EphemeralRunner", self.scale_set.namespace, self.name, error)
             self._retries += 1

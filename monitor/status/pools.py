@@ -417,6 +417,7 @@ def _pipeline_doc(pipeline: Pipeline | None) -> PipelineDoc | None:
     if pipeline is None:
         return None
     gap = pipeline.gap
+    evidence = [str(line) for quote in (gap.quotes if gap else ()) for line in quote.revealed()]
     return PipelineDoc(
         queued=pipeline.queued,
         requested=pipeline.requested,
@@ -426,7 +427,7 @@ def _pipeline_doc(pipeline: Pipeline | None) -> PipelineDoc | None:
         online=pipeline.online,
         busy=pipeline.busy,
         line=pipeline.line,
-        gap=PipelineGapDoc(gap.step, gap.since, gap.sentence, [*gap.runners], [*map(str, gap.quotes)]) if gap else None,
+        gap=PipelineGapDoc(gap.step, gap.since, gap.sentence, [*gap.runners], evidence) if gap else None,
         unready_nodes=pipeline.node_sentence,
     )
 

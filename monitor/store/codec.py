@@ -25,6 +25,7 @@ from monitor.model.flow import NO_LEDGER, Ledger, StartTimes
 from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import OLDER_CAUSE, ClusterObservation, ListenerExit, ListenerPod
 from monitor.model.losses import LostJobs
+from monitor.model.private_lines import PrivateLines
 from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Pause, Phase, PoolState, Routine, SwitchKind
@@ -92,6 +93,8 @@ def _decoder(kind: type[Any]) -> msgspec.json.Decoder[Any]:
 def _plain(value: Any) -> Any:
     if isinstance(value, Mapping):
         return dict(value)
+    if isinstance(value, PrivateLines):
+        return None  # recordings are shared, as in a bug report
     raise TypeError(f"{type(value).__name__} is not JSON serialisable")
 
 

@@ -8,8 +8,9 @@ node left, Cluster Autoscaler follows with ``FailedScaleUp`` or ``NotTriggerScal
 """
 
 import asyncio
+import re
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from monitor.model.fleet import Timing
@@ -19,6 +20,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.log_excerpt import MOST_LINES, quotable
+from monitor.observe.kubernetes.runner_log import message_quotes
 from monitor.system.log import clean
 
 EVENTS = Query(
@@ -119,8 +121,20 @@ class _Warning(api_types.Event, frozen=True):
     type: str | None = None
 
 
+_RUN_A_COMMAND = frozenset({"Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook"})
+_KUBELET_WORDS = re.compile(r"(?:Liveness|Readiness|Startup) probe (?:failed|errored|warning)|P\w+Hook failed")
+
+
+def without_output(reason: str | None, message: str | None) -> str:
+    """Return an Event's message without the command of a probe or hook and its output, which users have written."""
+    if reason not in _RUN_A_COMMAND:
+        return message or ""
+    known = _KUBELET_WORDS.match(message or "")
+    return known[0] if known else "a probe or lifecycle hook failed"
+
+
 def _warning(source: _Warning, _: float) -> tuple[str, str, str]:
-    text = clean(f"{source.reason}: {source.message or ''}")
+    text = clean(f"{source.reason}: {without_output(source.reason, source.message)}")
     return source.last_timestamp or source.event_time or "", source.involved_object.name, text
 
 
@@ -144,23 +158,29 @@ async def newest_warning(reader: Reader, namespace: str, pods: Collection[str]) 
 
 @dataclass(frozen=True, slots=True)
 class _PodEvent:
-    """An Event about one pod; ``field_path`` names a container, as in ``spec.initContainers{setup}``."""
+    """An Event about one pod; ``field_path`` names a container, as in ``spec.initContainers{setup}``.
+
+    ``output`` is what ``without_output`` has removed from the message, not redacted.
+    """
 
     at: float
     reason: str
     message: str
     field_path: str
     warning: bool
+    output: str = field(default="", repr=False)
 
 
 def _whole_event(source: _Warning, now: float) -> _PodEvent:
     _, at = _pod_event(source, now)
+    message = without_output(source.reason, source.message)
     return _PodEvent(
         at,
         source.reason or "",
-        clean(source.message or ""),
+        clean(message),
         source.involved_object.field_path or "",
         source.type == "Warning",
+        (source.message or "").removeprefix(message).lstrip(": "),
     )
 
 
@@ -181,8 +201,11 @@ async def _history(reader: Reader, namespace: str, pod: str) -> list[_PodEvent]:
     return sorted((await reader.part(_about(pod), (namespace,))).items or (), key=lambda event: event.at)
 
 
-async def quotes(reader: Reader, namespace: str, pod: str, *, started: bool) -> list[Quote]:
-    """Return a pod's newest Warnings. Without any, the last Event shows how far one got that has not ``started``."""
+async def quotes(reader: Reader, namespace: str, pod: str, *, started: bool, with_output: bool) -> list[Quote]:
+    """Return a pod's newest Warnings. Without any, the last Event shows how far one got that has not ``started``.
+
+    ``with_output`` adds what the newest failed probe or hook has printed.
+    """
     part = await reader.part(_about(pod), (namespace,))
     if part.failure is not None:
         return [Quote("pod's Events", part.failure.reason, unread=True)]
@@ -191,7 +214,9 @@ async def quotes(reader: Reader, namespace: str, pod: str, *, started: bool) -> 
     scheduled = started or any(event.reason == "Scheduled" for event in history)
     warnings = [event for event in history if event.warning and not (scheduled and event.reason == "FailedScheduling")]
     texts = dict.fromkeys(f"{event.reason}: {event.message}" for event in warnings or ([] if started else history[:1]))
-    return [Quote("pod's Events", quotable(text)) for text in list(texts)[:MOST_LINES]]
+    output = next((event.output for event in warnings if event.output and with_output), "")
+    shown = (Quote("pod's Events", quotable(text)) for text in list(texts)[:MOST_LINES])
+    return [*shown, *message_quotes("output of a probe or hook", output)]
 
 
 async def autoscaler_refusal(reader: Reader, namespace: str, pod: str) -> str:

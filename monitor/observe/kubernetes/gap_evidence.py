@@ -2,26 +2,37 @@
 
 The listener requests runners, and the controller creates them. After that, the pod's status, its Events and the
 runner's own log have the reason. The log of a runner with a job is never read, as it may contain that job's data.
+Whatever a container of a runner's pod has written goes through ``runner_log``, which keeps users' lines private.
 """
 
 import asyncio
 import math
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from urllib.parse import quote
+from itertools import islice
 
-from monitor.model.errors import MonitorError
-from monitor.model.kubernetes import LISTENER_CONTAINER, RUNNER_CONTAINER, ClusterObservation
+from monitor.model.kubernetes import LISTENER_CONTAINER, RUNNER_CONTAINER, ClusterObservation, ListenerPod
 from monitor.model.pipeline import GapQuotes, Inquiry, Quote, Step
 from monitor.model.ports import Clock
-from monitor.observe.kubernetes import api_types, controller_log, decode, events, list_reader
+from monitor.observe.kubernetes import api_types, controller_log, decode, events, list_reader, runner_log
 from monitor.observe.kubernetes.ephemeral_runners import EPHEMERAL_RUNNERS, Key
-from monitor.observe.kubernetes.failures import Failure, of_error, of_status
+from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Query, Reader
-from monitor.observe.kubernetes.log_excerpt import MOST_LINES, excerpt, quotable
+from monitor.observe.kubernetes.log_excerpt import (
+    MOST_EXAMINED,
+    MOST_LINES,
+    Line,
+    Rank,
+    excerpt,
+    last_lines,
+    looks_like_error,
+    quotable,
+)
+from monitor.observe.kubernetes.pod_log import read_log
 from monitor.observe.kubernetes.runner_pods import RunnerPod
-from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
+from monitor.observe.kubernetes.transport import KubeTransport
+from monitor.system.log import clean_name
 
 EVERY = 60.0
 """Seconds between two reads for the same gap."""
@@ -32,26 +43,31 @@ MOST_GAPS = 5
 TIME_LIMIT = 2.0
 """Seconds that the reads of one poll may take. A log comes from the pod's node, which may be gone."""
 
-TAIL = 200
-
 _PART = "quotes"
-_RECENT = 600
-"""Seconds of a listener's log that are read; it writes about once a minute."""
+_TAIL = {"tailLines": str(MOST_EXAMINED)}
+_LISTENER_TAIL = {**_TAIL, "sinceSeconds": "600"}
+"""A listener writes about once a minute."""
+_CONTROLLER_TAIL = {"tailLines": str(controller_log.TAIL)}
 
-_HAS_JOB = re.compile(r"Running job:|^\[WORKER |Job request \S+ for plan", re.MULTILINE)
-"""What the runner logs when it gets a job, some seconds before the listener writes that into its status."""
+_CONTROLLER_LOG = "controller log"
+_POD_STATUS = "pod status"
+_TURNED_OFF = Quote(runner_log.SOURCE, "evidence.runner_logs is false", unread=True)
+
 _JOB_COUNTS = re.compile(r"assigned ?job", re.IGNORECASE)
-_EXCEPTION = re.compile(r"Exception: |[Ee]rror occurred")
-_DECISION = re.compile(r"\w\. [A-Z]")
-"""The controller logs routine steps as phrases, and a decision as its reason followed by a second sentence."""
+_BY_THE_RUNTIME = frozenset({"StartError", "ContainerCannotRun", "ContainerStatusUnknown"})
+"""Reasons of a container's end whose message is not the container's own."""
 
 _Gap = tuple[str, str, Step]
 
 
 class GapEvidenceReader:
-    """Answers the inquiries about one cluster, and remembers the answers for as long as they are asked for."""
+    """Answers the inquiries about one cluster, and remembers the answers for as long as they are asked for.
 
-    def __init__(self, transport: KubeTransport, clock: Clock) -> None:
+    Without ``runner_logs``, nothing is read that a container of a runner's pod has written.
+    """
+
+    def __init__(self, transport: KubeTransport, clock: Clock, *, runner_logs: bool = True) -> None:
+        self._runner_logs = runner_logs
         self._transport = transport
         self._clock = clock
         self._answers: dict[_Gap, tuple[float, tuple[Quote, ...]]] = {}
@@ -69,12 +85,40 @@ class GapEvidenceReader:
         oldest_first = sorted(asked, key=lambda gap: self._answers[gap][0])
         if due := [gap for gap in oldest_first if now - self._answers[gap][0] >= EVERY][:MOST_GAPS]:
             brief = replace(reader, limit=min(reader.limit, asyncio.get_running_loop().time() + TIME_LIMIT))
-            answers = await asyncio.gather(*(_read(brief, seen, asked[gap]) for gap in due))
-            self._answers.update((gap, (now, tuple(lines))) for gap, lines in zip(due, answers, strict=True))
+            answers = await self._read(brief, seen, [asked[gap] for gap in due])
+            self._answers.update({gap: (now, self._with_earlier_errors(gap, answers[asked[gap]])) for gap in due})
         return tuple(
             GapQuotes(*gap, tuple(dict.fromkeys((*self._last_lines.get(gap[:2], ()), *lines))))
             for gap, (_, lines) in self._answers.items()
         )
+
+    async def _read(
+        self, reader: Reader, seen: ClusterObservation, inquiries: Sequence[Inquiry]
+    ) -> dict[Inquiry, list[Quote]]:
+        of_controller = [inquiry for inquiry in inquiries if _is_about_controller(seen, inquiry)]
+        others = [inquiry for inquiry in inquiries if inquiry not in of_controller]
+        shared, own = await asyncio.gather(
+            _controller_quotes(reader, seen, of_controller),
+            asyncio.gather(*(self._read_pod(reader, seen, inquiry) for inquiry in others)),
+        )
+        return shared | dict(zip(others, own, strict=True))
+
+    async def _read_pod(self, reader: Reader, seen: ClusterObservation, inquiry: Inquiry) -> list[Quote]:
+        if inquiry.step is Step.REQUESTED and (listener := _listener_pod(seen, inquiry)):
+            return await _listener_quotes(reader, listener)
+        namespace, runner = inquiry.namespace, inquiry.runner
+        may_have_log = inquiry.jobless and inquiry.step is not Step.SCHEDULED
+        with_output = may_have_log and self._runner_logs
+        status = await _pod_status(reader, namespace, runner, with_output=with_output)
+        log = await _runner_log(reader, namespace, runner) if with_output else [_TURNED_OFF] * may_have_log
+        started = inquiry.step in {Step.ONLINE, Step.BUSY}
+        warnings = await events.quotes(reader, namespace, runner, started=started, with_output=with_output)
+        return [*status, *log, *warnings]
+
+    def _with_earlier_errors(self, gap: _Gap, quotes: Sequence[Quote]) -> tuple[Quote, ...]:
+        """Keep the controller's errors while the gap lasts. It repeats them rarely, among many other lines."""
+        earlier = [quote for quote in self._answers[gap][1] if quote.error and quote.source == _CONTROLLER_LOG]
+        return tuple(quotes if any(quote.error for quote in quotes) else (*earlier, *quotes))
 
     def catch_exit(self, pod: RunnerPod) -> None:
         """Read the evidence of a runner that has just exited, if its scale set has a gap. A poll would be too late."""
@@ -91,43 +135,55 @@ class GapEvidenceReader:
         reader = Reader(self._transport, self._clock, asyncio.get_running_loop().time() + TIME_LIMIT)
         owner = pod.namespace, pod.scale_set
         # The watch has just shown that it had no job, and its EphemeralRunner may be gone by now.
-        log, status = await asyncio.gather(
-            _jobless_log(reader, pod.namespace, pod.name), _pod_status(reader, pod.namespace, pod.name)
-        )
-        if owner in self._last_lines and (lines := [line for line in (*log, *status) if not line.unread]):
+        log = [_jobless_log(reader, pod.namespace, pod.name)] if self._runner_logs else []
+        parts = await asyncio.gather(*log, _pod_status(reader, pod.namespace, pod.name, with_output=self._runner_logs))
+        if owner in self._last_lines and (lines := [line for part in parts for line in part if not line.unread]):
             self._last_lines[owner] = lines
 
 
-async def _read(reader: Reader, seen: ClusterObservation, inquiry: Inquiry) -> list[Quote]:
+def _listener_pod(seen: ClusterObservation, inquiry: Inquiry) -> ListenerPod | None:
+    owner = inquiry.namespace, inquiry.scale_set
+    return next(
+        (pod for pod in seen.listener_pods or () if (pod.scale_set_namespace, pod.scale_set_name) == owner), None
+    )
+
+
+def _is_about_controller(seen: ClusterObservation, inquiry: Inquiry) -> bool:
     if inquiry.step is Step.REQUESTED:
-        return await _listener_log(reader, seen, inquiry)
-    if inquiry.step is Step.CREATED or not inquiry.runner:
-        return await _controller_log(reader, seen, inquiry)
-    namespace, runner = inquiry.namespace, inquiry.runner
-    status = await _pod_status(reader, namespace, runner)
-    may_have_log = inquiry.jobless and inquiry.step is not Step.SCHEDULED
-    log = await _runner_log(reader, namespace, runner) if may_have_log else []
-    started = inquiry.step in {Step.ONLINE, Step.BUSY}
-    return [*status, *log, *await events.quotes(reader, namespace, runner, started=started)]
+        return _listener_pod(seen, inquiry) is None  # it should have created one
+    return inquiry.step is Step.CREATED or not inquiry.runner
 
 
-async def _listener_log(reader: Reader, seen: ClusterObservation, inquiry: Inquiry) -> list[Quote]:
-    for pod in seen.listener_pods or ():
-        if (pod.scale_set_namespace, pod.scale_set_name) == (inquiry.namespace, inquiry.scale_set):
-            log = await _tail(reader, pod.namespace, pod.name, LISTENER_CONTAINER, sinceSeconds=str(_RECENT))
-            return _quotes("listener log", log, _JOB_COUNTS)
-    return await _controller_log(reader, seen, inquiry)  # which should have created a listener
+async def _controller_quotes(
+    reader: Reader, seen: ClusterObservation, inquiries: Sequence[Inquiry]
+) -> dict[Inquiry, list[Quote]]:
+    """Answer all these inquiries from one read of the controller's log."""
+    logs = await controller_log.read_logs(reader, seen, _CONTROLLER_TAIL) if inquiries else []
+    lines = [line for log in logs if isinstance(log, str) for line in log.splitlines()]
+    failures = [_unread(_CONTROLLER_LOG, log) for log in logs if isinstance(log, Failure)][:1]
+    own = {inquiry: controller_log.lines_about(lines, inquiry.namespace, inquiry.scale_set) for inquiry in inquiries}
+    return {inquiry: _of_arc(_CONTROLLER_LOG, chosen) or failures for inquiry, chosen in own.items()}
 
 
-async def _controller_log(reader: Reader, seen: ClusterObservation, inquiry: Inquiry) -> list[Quote]:
-    namespaces = sorted({controller.namespace for controller in seen.controllers or ()})
-    pods = (await reader.part(controller_log.PODS, namespaces)).items or () if namespaces else ()
-    tail = str(controller_log.TAIL)
-    reads = (_tail(reader, *pod, "manager", tailLines=tail) for pod in pods[: controller_log.MOST_PODS])
-    logs = await asyncio.gather(*reads)
-    lines = (line for log in logs if isinstance(log, str) for line in log.splitlines())
-    own = "\n".join(controller_log.lines_about(lines, inquiry.namespace, inquiry.scale_set))
-    return _quotes("controller log", own or next((log for log in logs if isinstance(log, Failure)), ""), _DECISION)
+async def _listener_quotes(reader: Reader, pod: ListenerPod) -> list[Quote]:
+    log = await read_log(reader, pod.namespace, pod.name, LISTENER_CONTAINER, _LISTENER_TAIL)
+    if isinstance(log, Failure):
+        return [_unread("listener log", log)]
+    return _of_arc("listener log", excerpt(last_lines(log), listener_rank))
+
+
+def listener_rank(line: str) -> Rank:
+    """Return how much a listener's line tells. Without an error, the number of jobs that it counts matters most."""
+    return Rank.ERROR if looks_like_error(line) else Rank.STATE if _JOB_COUNTS.search(line) else Rank.OTHER
+
+
+def _of_arc(source: str, lines: Iterable[Line]) -> list[Quote]:
+    """Return lines that one of ARC's programs has written. None of them is private."""
+    return [Quote(source, line.text, error=line.error) for line in lines]
+
+
+def _unread(source: str, failure: Failure) -> Quote:
+    return Quote(source, failure.reason, unread=True)
 
 
 async def _runner_log(reader: Reader, namespace: str, runner: str) -> list[Quote]:
@@ -140,37 +196,31 @@ async def _runner_log(reader: Reader, namespace: str, runner: str) -> list[Quote
 
 
 async def _jobless_log(reader: Reader, namespace: str, runner: str) -> list[Quote]:
-    log = await _tail(reader, namespace, runner, RUNNER_CONTAINER)
-    if isinstance(log, str) and _HAS_JOB.search(log):
-        return []
-    return _quotes("runner log", log, _EXCEPTION)
+    log = await read_log(reader, namespace, runner, RUNNER_CONTAINER, _TAIL)
+    return [_unread(runner_log.SOURCE, log)] if isinstance(log, Failure) else runner_log.runner_quotes(log)
 
 
-def _quotes(source: str, log: str | Failure, prefer: re.Pattern[str]) -> list[Quote]:
-    if isinstance(log, Failure):
-        return [Quote(source, log.reason, unread=True)]
-    return [Quote(source, line) for line in excerpt(log.splitlines(), prefer)]
-
-
-async def _tail(reader: Reader, namespace: str, pod: str, container: str, **more: str) -> str | Failure:
-    path = f"{list_reader.PODS.path(namespace)}/{quote(pod, safe='')}/log"
-    try:
-        answer = await reader.get(path, {"container": container, "tailLines": str(TAIL), **more}, limit_bytes=MEBIBYTE)
-    except MonitorError as error:
-        return of_error(error)
-    if answer.status in {400, 404}:  # the container has not started, or the pod is gone
-        return ""
-    if answer.status != 200:
-        return of_status(answer, f"get pods/log in namespace {namespace}")
-    return answer.body.decode(errors="replace")
-
-
-async def _pod_status(reader: Reader, namespace: str, pod: str) -> list[Quote]:
-    query = Query(_PART, list_reader.PODS, _UNUSUAL, {"fieldSelector": f"metadata.name={pod}"})
+async def _pod_status(reader: Reader, namespace: str, pod: str, *, with_output: bool) -> list[Quote]:
+    """Return what is unusual in a pod's status; ``with_output`` adds what its failed containers have written."""
+    query = Query(_PART, list_reader.PODS, _STATUS, {"fieldSelector": f"metadata.name={pod}"})
     part = await reader.part(query, (namespace,))
     if part.failure is not None:
-        return [Quote("pod status", part.failure.reason, unread=True)]
-    return [Quote("pod status", quotable(text)) for texts in part.items or () for text in texts[:MOST_LINES]]
+        return [_unread(_POD_STATUS, part.failure)]
+    quotes: list[Quote] = []
+    for status in part.items or ():
+        quotes += (Quote(_POD_STATUS, quotable(text)) for text in islice(unusual_in(status), MOST_LINES))
+        quotes += islice(termination_messages(status), MOST_LINES if with_output else 0)
+    return quotes
+
+
+def termination_messages(status: api_types.PodStatus) -> Iterator[Quote]:
+    """Yield the last output of failed containers. ``FallbackToLogsOnError`` puts the end of their log there."""
+    for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
+        for state in filter(None, (container.last_state, container.state)):
+            if (end := state.terminated) and end.exit_code and end.message and end.reason not in _BY_THE_RUNTIME:
+                yield from runner_log.message_quotes(
+                    f"output of container {clean_name(container.name, 63)}", end.message
+                )
 
 
 def unusual_in(status: api_types.PodStatus) -> Iterator[str]:
@@ -181,7 +231,8 @@ def unusual_in(status: api_types.PodStatus) -> Iterator[str]:
     for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
         for state in filter(None, (container.last_state, container.state)):
             if (end := state.terminated) is not None and end.exit_code:
-                yield _joined(f"container {container.name} exited with code {end.exit_code}", end.reason, end.message)
+                message = end.message if end.reason in _BY_THE_RUNTIME else None
+                yield _joined(f"container {container.name} exited with code {end.exit_code}", end.reason, message)
             elif (wait := state.waiting) is not None and wait.reason not in {"ContainerCreating", "PodInitializing"}:
                 yield _joined(f"container {container.name} is waiting", wait.reason, wait.message)
     # Sidecars keep running, so the last one that has started is what the pod waits for.
@@ -194,4 +245,4 @@ def _joined(*parts: str | None) -> str:
     return ": ".join(filter(None, parts))
 
 
-_UNUSUAL = decode.decoder(api_types.Pod, lambda pod, _: tuple(unusual_in(pod.status or api_types.PodStatus())))
+_STATUS = decode.decoder(api_types.Pod, lambda pod, _: pod.status or api_types.PodStatus())

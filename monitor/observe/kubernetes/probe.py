@@ -193,7 +193,7 @@ class KubernetesProbe:
         self._runners = RunnerWatch(transport, clock, timing, access.runner_namespaces, self._skew, watch=watch)
         self._job_pods = JobPodReader(access.runner_namespaces, timing)
         self.jobs = JobWatch(access.name, self._runners.feeds, clock, timing, self._skew)
-        self._evidence = GapEvidenceReader(transport, clock)
+        self._evidence = GapEvidenceReader(transport, clock, runner_logs=access.runner_logs)
         for feed in self._runners.feeds:
             feed.records.on_jobless_exit = self._evidence.catch_exit
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None

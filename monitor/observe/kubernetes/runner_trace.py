@@ -12,6 +12,7 @@ from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import RUNNER_CONTAINER
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.api_types import Wire
+from monitor.observe.kubernetes.events import without_output
 from monitor.observe.kubernetes.job_pods import job_pod_trouble
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.runner_pods import out_of_memory
@@ -89,7 +90,7 @@ def _of_pod(source: _Pod, _: float) -> _Found:
 
 
 def _of_event(source: _Event, _: float) -> _Found:
-    message = source.message or ""
+    message = without_output(source.reason, source.message)
     node = _ASSIGNED.search(message) if source.reason == "Scheduled" else None
     image = _IMAGE.search(message) if source.reason == "Pulled" and _of_container(source) else None
     odd = source.type == "Warning" or source.reason in _TAKEN_AWAY

@@ -77,7 +77,9 @@ class Field(Installation):
     ``options`` are arguments of ``build_world``.
     """
 
-    def __init__(self, folder, installation, version="0.14.2", *, pools=("linux",), changes=None, **options):
+    def __init__(
+        self, folder, installation, version="0.14.2", *, pools=("linux",), changes=None, recorded=False, **options
+    ):
         self.rig = Rig(
             folder,
             pools=pools,
@@ -86,6 +88,7 @@ class Field(Installation):
             interval=0,
             changes=changes or {},
             options={"arc_version": version, **options},
+            recorded=recorded,
             installation=installation,
         )
         self.rig.witness.renders = False

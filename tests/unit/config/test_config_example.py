@@ -115,6 +115,7 @@ def test_sections_of_the_file_match_the_documentation() -> None:
         "defaults",
         "timing",
         "thresholds",
+        "evidence",
         "automation",
         "status_page",
         "alertmanager",
@@ -126,3 +127,8 @@ def test_sections_of_the_file_match_the_documentation() -> None:
         "tracing",
         "log",
     ]
+
+
+def test_runner_logs_are_turned_off_for_every_cluster_and_shown_so() -> None:
+    settings = parse(f"{MINIMAL}evidence: {{runner_logs: false}}\n", SOURCE)
+    assert {access.runner_logs for access in parse(show(settings), SOURCE).clusters.values()} == {False}

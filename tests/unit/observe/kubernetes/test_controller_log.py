@@ -12,7 +12,14 @@ from support.kubernetes.scripted import POLLED_AT, healthy, refusal
 from monitor.model.errors import Unreachable
 from monitor.model.kubernetes import CONTROLLER_SLOW, NO_POD, ClusterObservation, Controller, RunnerSet, RunnerTrouble
 from monitor.model.signal import Answer, Path, Signal
-from monitor.observe.kubernetes.controller_log import EVERY, ControllerLogReader, entries_of
+from monitor.observe.kubernetes.controller_log import (
+    EVERY,
+    RETRIED_WITHIN,
+    SHORT_TAIL,
+    TAIL,
+    ControllerLogReader,
+    entries_of,
+)
 from monitor.observe.kubernetes.list_reader import Reader
 from monitor.observe.kubernetes.transport import KubeAnswer
 
@@ -21,12 +28,19 @@ pytestmark = pytest.mark.anyio
 PODS = "/api/v1/namespaces/systems/pods"
 LOG = f"{PODS}/manager-1/log"
 RUNNER = {"name": "linux-x7k2p-runner-bcdfg", "namespace": "runners"}
+OTHER = {"name": "linux-x7k2p-runner-hjklm", "namespace": "runners"}
 CREATED = "Created ephemeral runner pod"
 
 
 def text_line(message, error="", runner=RUNNER):
     fields = {"ephemeralrunner": runner} | ({"error": error} if error else {})
     return f"2030-01-01T00:00:00Z\tERROR\tEphemeralRunner\t{message}\t{json.dumps(fields)}"
+
+
+def returned(error, runner=RUNNER):
+    """Return the line of controller-runtime about an error that ARC has returned without logging it."""
+    fields = {"controller": "ephemeralrunner", "EphemeralRunner": runner, "error": error}
+    return f"2030-01-01T00:00:00Z\tERROR\tReconciler error\t{json.dumps(fields)}"
 
 
 def stamped(line, age=5):
@@ -42,6 +56,9 @@ def stamped(line, age=5):
         ('E0101 err="failed to list *v1.Pod: no" logger="UnhandledError"', ["failed to list *v1.Pod: no"]),
         (text_line("Failed to create the pod", f"token ghp_{'a' * 36}"), ["token [redacted]"]),
         (text_line("Failed to create the pod", f"value {'QUJD' * 20}== \x1b[31mdenied"), ["value [redacted] denied"]),
+        (returned("failed to create jit secret: forbidden"), ["failed to create jit secret: forbidden"]),
+        (returned("failed to delete pod: timeout"), []),
+        (returned('ephemeralrunners.actions.github.com "linux" not found'), []),
         (text_line("Failed to clean up", "timeout"), []),
         (text_line("Failed to create the pod", "the object has been modified"), []),
         (text_line("Failed to create the pod", "denied", 7), []),
@@ -70,7 +87,9 @@ class Site:
             Signal(Path.KUBERNETES, Answer.OK, POLLED_AT, ""),
             runner_sets=(RunnerSet("linux-x7k2p", "runners", "linux", 3, 3, 3, 0, 0),),
             controllers=(Controller("arc", "systems", "0.14.2", 1, 1),),
-            runner_troubles=(RunnerTrouble("runners", "linux", "Pending", reason, "", 3, (), POLLED_AT - 120),),
+            runner_troubles=(
+                RunnerTrouble("runners", "linux", "Pending", reason, "", 3, (RUNNER["name"],), POLLED_AT - 120),
+            ),
         )
         reader = Reader(self.cluster, FakeClock(POLLED_AT), float("inf"))
         explained = await self.logs.explain(reader, seen, POLLED_AT + later)
@@ -88,9 +107,12 @@ DENIED = text_line("Failed to create the pod", "denied")
 @pytest.mark.parametrize(
     ("log", "reason", "message"),
     [
-        (log_of(stamped(DENIED, 20), stamped(text_line(CREATED))), NO_POD, "denied"),
-        (log_of(stamped(DENIED, 500), stamped(text_line(CREATED))), CONTROLLER_SLOW, "it is creating pods"),
-        (log_of(stamped(text_line(CREATED), 100)), NO_POD, ""),
+        (log_of(stamped(DENIED, 20), stamped(text_line(CREATED, runner=OTHER))), NO_POD, "denied"),
+        (log_of(stamped(DENIED, 20), stamped(text_line(CREATED))), NO_POD, ""),
+        (log_of(stamped(DENIED, 500), stamped(text_line(CREATED, runner=OTHER))), CONTROLLER_SLOW, "it is creating"),
+        (log_of(stamped(text_line(CREATED, runner=OTHER), 100)), NO_POD, ""),
+        (log_of(stamped(returned("vault is sealed"))), NO_POD, "vault is sealed"),
+        (log_of(stamped(returned("vault is sealed", OTHER))), NO_POD, ""),
         (log_of(stamped(DENIED.replace("linux-", "windows-"))), NO_POD, ""),
         (refusal(403), NO_POD, ""),
         (Unreachable("timed out"), NO_POD, ""),
@@ -108,3 +130,29 @@ async def test_log_is_read_once_a_minute_and_only_while_runners_wait_for_the_con
     for later in (0, 15, 30, EVERY):
         assert await site.poll(later) == (NO_POD, "denied")
     assert len(site.cluster.asked(LOG)) == 2
+
+
+@pytest.mark.parametrize("later_log", [log_of(stamped(text_line("Scaling comparison"))), Unreachable("timed out")])
+async def test_error_stays_known_until_the_controller_must_have_repeated_it(later_log):
+    site = Site(log_of(stamped(DENIED)))
+    await site.poll()
+    site.cluster.replies[LOG] = later_log
+    assert await site.poll(RETRIED_WITHIN) == (NO_POD, "denied")
+    assert await site.poll(RETRIED_WITHIN + 2 * EVERY) == (NO_POD, "")
+
+
+async def test_each_read_continues_the_last_one_and_is_shorter_after_a_failure():
+    site = Site(log_of())
+    await site.poll()
+    site.cluster.replies[LOG] = Unreachable("timed out")
+    await site.poll(EVERY)
+    await site.poll(2 * EVERY)
+    asked = [(int(params["sinceSeconds"]), int(params["tailLines"])) for params in site.cluster.asked(LOG)]
+    assert asked == [(RETRIED_WITHIN, TAIL), (EVERY + 15, TAIL), (2 * EVERY + 15, SHORT_TAIL)]
+
+
+async def test_log_that_outgrows_one_read_is_read_at_every_poll():
+    site = Site(log_of("routine\n" * TAIL))
+    for later in (0, EVERY, EVERY + 15):
+        await site.poll(later)
+    assert len(site.cluster.asked(LOG)) == 3
