@@ -115,7 +115,7 @@ def test_exhausted_quota_is_reported_and_jobs_start_after_the_fix(with_jobs: Ins
 
 @pytest.mark.slow
 def test_runners_over_their_memory_limit_are_reported_and_jobs_start_after_the_fix(with_jobs: Installed) -> None:
-    wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
+    wait_for(with_jobs, "RunnersPending", "memory@here", "exited with code")
     corrected = time.time()
     with_jobs.change("memory", command=["/home/runner/run.sh"], resources={})
     wait_for_job(with_jobs, corrected, "memory")
@@ -265,6 +265,22 @@ def wait_until(
         raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
 
 
+def exiting_runners_page(here: Installed, page: Callable[[str], str]) -> None:
+    """Runners that exit with 0 before they take a job page a daemon without a token, and are not logged as jobs."""
+    here.install("exiting", command=["sh", "-c", "sleep 8"])
+    until(lambda: "exiting@this-cluster" in page("/api/v1/status"), "the broken pool is monitored", WAITS)
+    here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "exiting", "seconds": 10})
+
+    def pages() -> bool:
+        incidents = json.loads(page("/api/v1/incidents"))["incidents"]
+        return any(one["severity"] == "page" and "without a job" in json.dumps(one) for one in incidents)
+
+    until(pages, "runners that exit without a job page", 2 * WAITS)
+    assert '"pool":"exiting"' not in page("/api/v1/jobs")
+    here.change("exiting", command=["/home/runner/run.sh"])
+    until(lambda: '"pool":"exiting"' in page("/api/v1/jobs"), "its job has run", WAITS)
+
+
 @pytest.mark.slow
 def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
     here: Installed, tmp_path: Path
@@ -304,6 +320,7 @@ def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
             until(lambda: "later@this-cluster" in page("/api/v1/status"), "the new pool is monitored", WAITS)
             here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "later", "seconds": 10})
             until(lambda: '"pool":"later"' in page("/api/v1/jobs"), "its job is in the job log", WAITS)
+            exiting_runners_page(here, page)
         finally:
             forwarding.terminate()
     guide.run()

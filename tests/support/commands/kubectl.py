@@ -21,7 +21,7 @@ from monitor.sim.world import World
 
 Json = dict[str, Any]
 
-FLAGS = {"--no-headers", "-A", "-w", "--follow", "--timestamps", "--force"}
+FLAGS = {"--no-headers", "-A", "-w", "--follow", "--timestamps", "--force", "--all-containers", "--prefix", "--show-managed-fields"}
 """Options without a value."""
 
 COLUMNS = {
@@ -232,6 +232,10 @@ class Kubectl:
         return yaml.safe_dump([*(one for _, one in found), *(one["message"] for one in events)])
 
     async def _do_logs(self, context: str, namespace: str, rest: list[str], options: dict[str, str]) -> str:
+        if "-l" in options:
+            pods = (pod for pod in self._list(context, "pods", namespace, options) if pod["status"]["phase"] != "Pending")
+            tail = {"--tail": options["--tail"]}
+            return "".join([await self._do_logs(context, namespace, [pod["metadata"]["name"]], tail) for pod in pods])
         (name,) = rest
         if name.startswith("deployment/"):
             self._one(context, "deployments", namespace, name.partition("/")[2])
