@@ -75,12 +75,13 @@ def check(
     from monitor.onboard.check.results import data, table
 
     settings = load_settings(daemon_config(config) if send_test else config)
-    rows = asyncio.run(_send_test(settings)) if send_test else preflight(asyncio.run(_gather(settings)))
+    facts = None if send_test else asyncio.run(_gather(settings))
+    rows = asyncio.run(_send_test(settings)) if facts is None else preflight(facts)
     result = worst(rows)
     if output is Output.TABLE:
         print_table(table(rows, everything=everything or send_test), crop=False)
     else:
-        print_data(data(rows, result), output)
+        print_data(data(rows, result, facts.diagnosis if facts else None), output)
     raise typer.Exit({Result.FAIL: Exit.CHECK_FAILED, Result.UNKNOWN: Exit.CHECK_UNKNOWN}.get(result, Exit.OK))
 
 

@@ -30,6 +30,8 @@ from monitor.onboard.check.access import SKEW, right_rows
 from monitor.onboard.check.jobs import late_jobs, stuck_runners
 from monitor.onboard.check.results import ClusterFacts, Result, Row
 from monitor.onboard.unserved_jobs import UnservedJobs
+from monitor.records.alert_names import finding_title
+from monitor.status.dead_runners import dead_runner_docs
 from monitor.status.switches import finding_doc
 from monitor.system.terminal import Line
 from monitor.terminal.explain.sections import HEAD, QUIET, counts_lines, hints
@@ -40,7 +42,6 @@ SLOW = 120.0
 LOOPS = 3
 """Number of starts within the churn window at which a listener is reported as crashing."""
 
-_TITLES = {rule.code: rule.title for rule in RULES}
 _SCALE_SETS = "autoscalingrunnersets"
 _NOTED = frozenset({"VersionSkew", "UntestedRelease"})
 """Non-urgent findings that matter before the daemon is set up."""
@@ -376,8 +377,7 @@ def _findings(found: Discovery) -> Iterator[Problem]:
         useful = [hint for hint in finding.hints if not hint.startswith(("arc-monitor explain ", "arc-monitor status"))]
         advice = tuple(_to_paste(hint, found) for hint in useful)
         minor = finding.severity is Severity.INFO or _delays_no_job(finding, found)
-        title = _TITLES[finding.code] + (f": {finding.cause}" if finding.cause else "")
-        yield Problem(title, finding.sentence, finding.code, facts, advice, minor=minor)
+        yield Problem(finding_title(finding), finding.sentence, finding.code, facts, advice, minor=minor)
 
 
 def _delays_no_job(finding: Finding, found: Discovery) -> bool:
@@ -610,7 +610,7 @@ def _notable_pipeline(found: Discovery, cluster: str, scale_set: ScaleSet) -> Pi
             and in_group(scale_set, member)
         ):
             pipeline = found.assessment.pipelines[member.name]
-            return pipeline if pipeline.queued or pipeline.gap or pipeline.unready_nodes else None
+            return pipeline if pipeline.queued or pipeline.gap or pipeline.unready_nodes or pipeline.dead else None
     return None
 
 
@@ -654,6 +654,7 @@ def data(found: Discovery, wrong: Sequence[Problem]) -> dict[str, Any]:
         "clusters": {name: _cluster(facts, found) for name, facts in found.facts.items()},
         "left_out": {context: one.reason for context, one in found.left_out.items()},
         "pipelines": msgspec.to_builtins(found.assessment.pipelines if found.assessment else {}),
+        "dead_runners": msgspec.to_builtins(dead_runner_docs(found.assessment)),
         "problems": msgspec.to_builtins(wrong),
         "findings": msgspec.to_builtins(
             list({f"{one.code} {one.subject}": finding_doc(one) for each in verdicts for one in each.findings}.values())

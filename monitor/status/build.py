@@ -16,6 +16,7 @@ from monitor.model.switch import Intent
 from monitor.model.verdict import GateState
 from monitor.records.views.overview import overview
 from monitor.status.conflicts import conflict_docs
+from monitor.status.dead_runners import dead_runner_docs
 from monitor.status.headline import headline
 from monitor.status.pools import Capacity, check_docs, pool_doc, runners_doc, up_to_date
 from monitor.status.schema import (
@@ -133,6 +134,7 @@ def _frame(status: Status) -> StatusDocument:
         stopped=status.stopped,
         grafana_url=status.grafana_url,
         overview=overview(status),
+        dead_runners=dead_runner_docs(status.assessment),
         conflicts=conflict_docs(status),
     )
 

@@ -7,6 +7,7 @@ from functools import lru_cache
 
 from msgspec import structs
 
+from monitor.assess.runner_causes import dead_sentence
 from monitor.decide.pace import limiting
 from monitor.model.fleet import HOSTED, Member, Pool
 from monitor.model.flow import NO_JOBS, QUARTER, UNKNOWN_FLOW, Flow
@@ -429,6 +430,7 @@ def _pipeline_doc(pipeline: Pipeline | None) -> PipelineDoc | None:
         line=pipeline.line,
         gap=PipelineGapDoc(gap.step, gap.since, gap.sentence, [*gap.runners], evidence) if gap else None,
         unready_nodes=pipeline.node_sentence,
+        dead_runners=dead_sentence(pipeline.dead) if pipeline.dead else "",
     )
 
 

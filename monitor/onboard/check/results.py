@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+import msgspec
 from rich.console import Group, RenderableType
 from rich.padding import Padding
 from rich.table import Table
@@ -20,6 +21,7 @@ from monitor.model.text import count, is_command, plain
 from monitor.model.verdict import Assessment
 from monitor.model.workflow_requests import WorkflowRequests
 from monitor.records.schema import ChoreDoc
+from monitor.status.dead_runners import dead_runner_docs
 
 
 class Result(StrEnum):
@@ -181,8 +183,8 @@ def tally(rows: Sequence[Row]) -> str:
     return f"{found[Result.PASS]} passed, {warnings}, {found[Result.FAIL]} failed, {found[Result.UNKNOWN]} unknown"
 
 
-def data(rows: Sequence[Row], result: Result) -> dict[str, Any]:
-    """Return the rows as plain data, with the overall result and the number of each."""
+def data(rows: Sequence[Row], result: Result, diagnosis: Assessment | None = None) -> dict[str, Any]:
+    """Return the rows as plain data, with the overall result, the number of each, and the dead runners."""
     found = Counter(row.result for row in rows)
     return {
         "result": str(result),
@@ -197,6 +199,7 @@ def data(rows: Sequence[Row], result: Result) -> dict[str, Any]:
             }
             for row in rows
         ],
+        "dead_runners": msgspec.to_builtins(dead_runner_docs(diagnosis)),
     }
 
 

@@ -17,7 +17,7 @@ const MOST_WITHOUT_GAP = 4;
 /** Return the card with every scale set that has a problem, and the first few others that are in use. */
 export function pipelines({ members }) {
   const known = members.filter((member) => member.pipeline);
-  const troubled = known.filter(({ pipeline }) => pipeline.gap || pipeline.unready_nodes);
+  const troubled = known.filter(({ pipeline }) => pipeline.gap || pipeline.unready_nodes || pipeline.dead_runners);
   const others = known.filter((member) => !troubled.includes(member) && (member.wanted !== "shut" || member.pipeline.requested || member.pipeline.queued));
   const shown = [...troubled, ...others.slice(0, MOST_WITHOUT_GAP)];
   if (!shown.length) return null;
@@ -26,7 +26,7 @@ export function pipelines({ members }) {
 }
 
 function scaleSet({ name, cluster, pipeline }, named) {
-  const { gap, unready_nodes: nodes } = pipeline;
+  const { gap, unready_nodes: nodes, dead_runners: dead } = pipeline;
   const most = Math.max(1, ...STEPS.map(([key]) => pipeline[key] ?? 0));
   return h("div", { class: "card-body pipeline", "data-key": `pipeline/${name}` },
     named ? h("h3", {}, cluster) : null,
@@ -35,6 +35,6 @@ function scaleSet({ name, cluster, pipeline }, named) {
         quiet(label), " ",
         h("strong", {}, pipeline[key] ?? missing("Unknown"), key === gap?.step ? [" ", sign("warn"), h("span", { class: "hidden" }, "Work is lost here")] : null),
         h("progress", { max: most, value: pipeline[key] ?? 0, "aria-hidden": "true" })))),
-    [gap?.sentence, nodes].filter(Boolean).map((text) => h("p", {}, sign("warn"), " ", text)),
+    [gap?.sentence, nodes, dead].filter(Boolean).map((text) => h("p", {}, sign("warn"), " ", text)),
     (gap?.evidence ?? []).map((line) => h("p", {}, h("code", {}, line))));
 }

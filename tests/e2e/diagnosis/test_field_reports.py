@@ -18,6 +18,7 @@ from monitor.records.job_log.reader import JobLog
 from monitor.sim import kube_objects
 from monitor.sim.cluster import Certificate
 from monitor.sim.listener import Listener
+from monitor.sim.operator import Operator
 from monitor.sim.runner import FAILS_AT_ONCE, EphemeralRunner
 from monitor.sim.server import Port, github_app
 from monitor.sim.timeline import rfc3339
@@ -449,6 +450,13 @@ async def test_runners_that_stay_without_a_pod_after_their_job_are_named(field):
     names_all(told, [runner for runner in site.arc.runners() if runner.left_over])
     told.none_says("lost (its|their) runner|hasn't assigned|crashing at startup")
     told.never_resolved()
+    listed = document(site.rig.status).dead_runners
+    assert [(runner.cluster, runner.namespace, runner.reason) for runner in listed] == [
+        ("north", "arc-runners", "PodGone")
+    ] * 2
+    for runner in listed:
+        Operator(site.arc, 0.0).delete("ephemeralrunners", runner.namespace, runner.name)
+    assert "Resolved" in (await site.told(15)).messages[-1]
 
 
 async def test_jobs_behind_left_over_runners_are_counted_and_page(field):  # ARC#4148

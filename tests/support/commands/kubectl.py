@@ -21,7 +21,17 @@ from monitor.sim.world import World
 
 Json = dict[str, Any]
 
-FLAGS = {"--no-headers", "-A", "-w", "--follow", "--timestamps", "--force", "--all-containers", "--prefix", "--show-managed-fields"}
+FLAGS = {
+    "--no-headers",
+    "-A",
+    "-w",
+    "--follow",
+    "--timestamps",
+    "--force",
+    "--all-containers",
+    "--prefix",
+    "--show-managed-fields",
+}
 """Options without a value."""
 
 COLUMNS = {
@@ -233,7 +243,9 @@ class Kubectl:
 
     async def _do_logs(self, context: str, namespace: str, rest: list[str], options: dict[str, str]) -> str:
         if "-l" in options:
-            pods = (pod for pod in self._list(context, "pods", namespace, options) if pod["status"]["phase"] != "Pending")
+            pods = (
+                pod for pod in self._list(context, "pods", namespace, options) if pod["status"]["phase"] != "Pending"
+            )
             tail = {"--tail": options["--tail"]}
             return "".join([await self._do_logs(context, namespace, [pod["metadata"]["name"]], tail) for pod in pods])
         (name,) = rest
