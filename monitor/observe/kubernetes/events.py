@@ -8,7 +8,6 @@ node left, Cluster Autoscaler follows with ``FailedScaleUp`` or ``NotTriggerScal
 """
 
 import asyncio
-import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -20,7 +19,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.log_excerpt import MOST_LINES, quotable
-from monitor.observe.kubernetes.runner_log import message_quotes
+from monitor.observe.kubernetes.runner_log import message_quotes, without_output
 from monitor.system.log import clean
 
 EVENTS = Query(
@@ -119,18 +118,6 @@ _PODS = decode.decoder(api_types.Event, _pod_event)
 class _Warning(api_types.Event, frozen=True):
     message: str | None = None
     type: str | None = None
-
-
-_RUN_A_COMMAND = frozenset({"Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook"})
-_KUBELET_WORDS = re.compile(r"(?:Liveness|Readiness|Startup) probe (?:failed|errored|warning)|P\w+Hook failed")
-
-
-def without_output(reason: str | None, message: str | None) -> str:
-    """Return an Event's message without the command of a probe or hook and its output, which users have written."""
-    if reason not in _RUN_A_COMMAND:
-        return message or ""
-    known = _KUBELET_WORDS.match(message or "")
-    return known[0] if known else "a probe or lifecycle hook failed"
 
 
 def _warning(source: _Warning, _: float) -> tuple[str, str, str]:

@@ -43,10 +43,11 @@ MOST_GAPS = 5
 TIME_LIMIT = 2.0
 """Seconds that the reads of one poll may take. A log comes from the pod's node, which may be gone."""
 
+TAIL = MOST_EXAMINED
+
 _PART = "quotes"
-_TAIL = {"tailLines": str(MOST_EXAMINED)}
-_LISTENER_TAIL = {**_TAIL, "sinceSeconds": "600"}
-"""A listener writes about once a minute."""
+_RECENT = 600
+"""Seconds of a listener's log that are read; it writes about once a minute."""
 _CONTROLLER_TAIL = {"tailLines": str(controller_log.TAIL)}
 
 _CONTROLLER_LOG = "controller log"
@@ -166,7 +167,7 @@ async def _controller_quotes(
 
 
 async def _listener_quotes(reader: Reader, pod: ListenerPod) -> list[Quote]:
-    log = await read_log(reader, pod.namespace, pod.name, LISTENER_CONTAINER, _LISTENER_TAIL)
+    log = await _tail(reader, pod.namespace, pod.name, LISTENER_CONTAINER, sinceSeconds=str(_RECENT))
     if isinstance(log, Failure):
         return [_unread("listener log", log)]
     return _of_arc("listener log", excerpt(last_lines(log), listener_rank))
@@ -196,8 +197,12 @@ async def _runner_log(reader: Reader, namespace: str, runner: str) -> list[Quote
 
 
 async def _jobless_log(reader: Reader, namespace: str, runner: str) -> list[Quote]:
-    log = await read_log(reader, namespace, runner, RUNNER_CONTAINER, _TAIL)
+    log = await _tail(reader, namespace, runner, RUNNER_CONTAINER)
     return [_unread(runner_log.SOURCE, log)] if isinstance(log, Failure) else runner_log.runner_quotes(log)
+
+
+async def _tail(reader: Reader, namespace: str, pod: str, container: str, **more: str) -> str | Failure:
+    return await read_log(reader, namespace, pod, container, {"tailLines": str(TAIL), **more})
 
 
 async def _pod_status(reader: Reader, namespace: str, pod: str, *, with_output: bool) -> list[Quote]:
@@ -234,7 +239,8 @@ def unusual_in(status: api_types.PodStatus) -> Iterator[str]:
                 message = end.message if end.reason in _BY_THE_RUNTIME else None
                 yield _joined(f"container {container.name} exited with code {end.exit_code}", end.reason, message)
             elif (wait := state.waiting) is not None and wait.reason not in {"ContainerCreating", "PodInitializing"}:
-                yield _joined(f"container {container.name} is waiting", wait.reason, wait.message)
+                message = runner_log.without_output(wait.reason, wait.message)
+                yield _joined(f"container {container.name} is waiting", wait.reason, message)
     # Sidecars keep running, so the last one that has started is what the pod waits for.
     running = [init.name for init in status.init_container_statuses or () if init.state and init.state.running]
     if running and any((one.type, one.status) == ("Initialized", "False") for one in status.conditions or ()):

@@ -44,6 +44,12 @@ _CANCELLED = re.compile(r"(?:The operation was|Operation) canceled\.*$")
 """A healthy runner logs these exceptions when it ends its poll for messages."""
 _EXCEPTION = re.compile(r"Exception(?: \(\w+\))?: |[Ee]rror occurred")
 
+_RUN_A_COMMAND = frozenset(
+    {"Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook", "PostStartHookError"}
+)
+"""Reasons of Events and of waiting containers whose message has the output of a command."""
+_KUBELET_WORDS = re.compile(r"(?:Liveness|Readiness|Startup) probe (?:failed|errored|warning)|P\w+Hook failed")
+
 
 def runner_quotes(log: str) -> list[Quote]:
     """Return the most telling lines of a runner's log; none if it shows a job, whose data it may contain."""
@@ -68,6 +74,14 @@ def separated(source: str, lines: Sequence[Line]) -> list[Quote]:
 def message_quotes(source: str, message: str) -> list[Quote]:
     """Return the most telling lines of a message that a container has written, or that is the end of its log."""
     return [] if _HAS_JOB.search(message) else separated(source, excerpt(last_lines(message), _rank))
+
+
+def without_output(reason: str | None, message: str | None) -> str:
+    """Return the kubelet's message without the command of a probe or hook and its output, which users wrote."""
+    if reason not in _RUN_A_COMMAND:
+        return message or ""
+    known = _KUBELET_WORDS.match(message or "")
+    return known[0] if known else "a probe or lifecycle hook failed"
 
 
 def _known_part(line: Line) -> str:

@@ -12,6 +12,7 @@ from monitor.model.kubernetes import NO_ROOM, RUNNER_CONTAINER
 from monitor.model.losses import LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
+from monitor.observe.kubernetes.runner_log import without_output
 from monitor.system.log import clean, clean_name
 
 INTERRUPTED_WITHIN = 60.0
@@ -167,7 +168,7 @@ def why_not_running(status: api_types.PodStatus) -> tuple[str, str]:
     for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
         waiting = container.state.waiting if container.state else None
         if waiting is not None and waiting.reason and waiting.reason != "PodInitializing":
-            return clean(waiting.reason, 80), clean(waiting.message or "")
+            return clean(waiting.reason, 80), clean(without_output(waiting.reason, waiting.message))
     return clean(status.reason or "", 80), clean(status.message or "")
 
 

@@ -12,9 +12,9 @@ from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import RUNNER_CONTAINER
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.api_types import Wire
-from monitor.observe.kubernetes.events import without_output
 from monitor.observe.kubernetes.job_pods import job_pod_trouble
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
+from monitor.observe.kubernetes.runner_log import without_output
 from monitor.observe.kubernetes.runner_pods import out_of_memory
 from monitor.system.log import clean
 

@@ -10,9 +10,9 @@ from support.sim.client import run, started
 
 from monitor.observe.kubernetes import api_types, log_excerpt
 from monitor.observe.kubernetes.controller_log import lines_about
-from monitor.observe.kubernetes.events import without_output
 from monitor.observe.kubernetes.gap_evidence import listener_rank, termination_messages, unusual_in
 from monitor.observe.kubernetes.log_excerpt import excerpt, quotable
+from monitor.observe.kubernetes.runner_log import without_output
 
 RUNNER = "[RUNNER 2027-01-15 08:00:00Z"
 
@@ -100,6 +100,7 @@ def test_controllers_copy_of_a_containers_status_is_not_quoted():
 
 
 KILLED = {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
+FAILED_HOOK = {"reason": "PostStartHookError", "message": "Exec lifecycle hook ([login -p madeUp]) failed"}
 RUNS = {"name": "dind", "state": {"running": {}}}
 
 
@@ -112,8 +113,12 @@ RUNS = {"name": "dind", "state": {"running": {}}}
             {"initContainerStatuses": [RUNS], "conditions": [{"type": "Initialized", "status": "False"}]},
             ["waiting for init container dind"],
         ),
+        (
+            {"containerStatuses": [{"name": "runner", "state": {"waiting": FAILED_HOOK}}]},
+            ["container runner is waiting: PostStartHookError: a probe or lifecycle hook failed"],
+        ),
     ],
-    ids=["healthy", "killed sidecar", "hanging init container"],
+    ids=["healthy", "killed sidecar", "hanging init container", "failed hook"],
 )
 def test_status_of_any_container_is_quoted(status, expected):
     assert list(unusual_in(msgspec.convert(status, api_types.PodStatus))) == expected
