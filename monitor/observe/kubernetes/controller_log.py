@@ -58,6 +58,7 @@ _KINDS = {
 }
 """The fields that name the object of a line: ARC's own, and those of controller-runtime's "Reconciler error"."""
 
+_RETURNED = "Reconciler error"
 _POD_CREATED = "Created ephemeral runner pod"
 _CANT_LIST = re.compile(r"failed to list \*v1.*", re.IGNORECASE)
 """The controller's cache can't be filled, so it works on nothing. client-go logs this in several formats."""
@@ -162,6 +163,9 @@ def lines_about(lines: Iterable[str], namespace: str, scale_set: str) -> list[Li
         name = owner_key(*key)[1] if kind == _RUNNER else key[1]
         if namespace in {"", key[0]} and scale_set.casefold() in owners_of(name):
             found.append((_message(line, fields), fields))
+    # controller-runtime repeats each error that ARC has logged and returned, with less context.
+    logged = {str(fields.get("error")) for message, fields in found if message != _RETURNED}
+    found = [entry for entry in found if entry[0] != _RETURNED or str(entry[1].get("error")) not in logged]
     texts = [_readable(*entry) for entry in found[-MOST_EXAMINED:]]
     return excerpt(texts, lambda text: Rank.ERROR if text.startswith("ERROR") else Rank.STATE)
 

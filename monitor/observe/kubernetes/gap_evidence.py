@@ -136,8 +136,12 @@ class GapEvidenceReader:
         reader = Reader(self._transport, self._clock, asyncio.get_running_loop().time() + TIME_LIMIT)
         owner = pod.namespace, pod.scale_set
         # The watch has just shown that it had no job, and its EphemeralRunner may be gone by now.
-        log = [_jobless_log(reader, pod.namespace, pod.name)] if self._runner_logs else []
-        parts = await asyncio.gather(*log, _pod_status(reader, pod.namespace, pod.name, with_output=self._runner_logs))
+        status, *logs = await asyncio.gather(
+            _pod_status(reader, pod.namespace, pod.name, with_output=self._runner_logs),
+            *([_jobless_log(reader, pod.namespace, pod.name)] if self._runner_logs else []),
+        )
+        # The runner's log says more than its exit code. After a sidecar has failed, it shows only the effect.
+        parts = (status, *logs) if pod.sidecar_failed else (*logs, status)
         if owner in self._last_lines and (lines := [line for part in parts for line in part if not line.unread]):
             self._last_lines[owner] = lines
 

@@ -23,8 +23,8 @@ _ERROR = re.compile(
 _NOISE = re.compile(r'\bDEBUG\b|(?:^|\])\s+at \S+\(|^\s|--- End of|\] #+$|^[\w./-]+\.\(\*\w+|\\"metadata\\"')
 """Debug output, the frames of a .NET or Go stack trace, and dumps of whole objects."""
 _PREFIXES = re.compile(
-    r'^(?:time=)?\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+Z?:?\s*|(?<=^\[)RUNNER \S+ \S+ |source=\S{1,200} |"(?:time|ts)":"[^"]*",'
-    r'|"source":\{[^}]{0,300}\},'
+    r"^(?:time=)?\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+Z?:?\s*|(?<=^\[)RUNNER \S+ \S+ |source=\S{1,200} "
+    r'|"(?:time|ts)":"[^"]*",|"source":\{[^}]{0,300}\},'
 )
 """Timestamps and places in the source code."""
 _NUMBERS = re.compile(r"[0-9a-f-]*\d[0-9a-f-]*| ---> ?| ")

@@ -59,7 +59,10 @@ def runner_quotes(log: str) -> list[Quote]:
     traced = "\n".join(line for line in lines if _TRACE.match(line))
     # The runner prints an error twice, and only its trace has a form that a script doesn't write too.
     unique = [line for line in lines if _TRACE.match(line) or not (looks_like_error(line) and line in traced)]
-    return separated(SOURCE, excerpt(unique, _rank))
+    chosen = excerpt(unique, _rank)
+    # The routine steps of a runner that listens add nothing. Those of another one show where it is stuck.
+    listens = bool(lines) and _WORKS.search(lines[0]) is not None
+    return separated(SOURCE, [line for line in chosen if not (listens and line.rank is Rank.OTHER)] or chosen)
 
 
 def separated(source: str, lines: Sequence[Line]) -> list[Quote]:

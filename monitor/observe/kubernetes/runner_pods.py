@@ -62,6 +62,7 @@ class RunnerPod(NamedTuple):
         restarts: of its runner container.
         job_ends_at: when GitHub will have ended the job of a runner that is silent or has crashed; else 0.
         runs: whether its runner container is running, as far as its node has reported.
+        sidecar_failed: whether one of its other containers has failed.
     """
 
     namespace: str
@@ -89,6 +90,7 @@ class RunnerPod(NamedTuple):
     restarts: int
     job_ends_at: float
     runs: bool = False
+    sidecar_failed: bool = False
 
     @property
     def exited(self) -> bool:
@@ -146,6 +148,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         rejected=status.phase == "Failed" and ran is None and not failure,
         restarts=restarts,
         runs=runs,
+        sidecar_failed=bool(failure and _failure(_other_containers(status), "")),
         job_ends_at=stopped_at + JOB_ENDS_AFTER if stopped_at else 0.0,
     )
 
@@ -170,6 +173,11 @@ def why_not_running(status: api_types.PodStatus) -> tuple[str, str]:
         if waiting is not None and waiting.reason and waiting.reason != "PodInitializing":
             return clean(waiting.reason, 80), clean(without_output(waiting.reason, waiting.message))
     return clean(status.reason or "", 80), clean(status.message or "")
+
+
+def _other_containers(status: api_types.PodStatus) -> list[api_types.ContainerStatus]:
+    containers = (*(status.init_container_statuses or ()), *(status.container_statuses or ()))
+    return [container for container in containers if container.name != RUNNER_CONTAINER]
 
 
 def _failure(containers: Sequence[api_types.ContainerStatus] | None, kind: str) -> str:

@@ -134,6 +134,16 @@ async def test_runners_that_keep_exiting_are_quoted_although_their_pods_are_gone
     assert "Registration was not found" in pipeline(rig).gap.text
 
 
+async def test_sidecar_that_failed_is_quoted_before_the_log_of_the_runner_that_gave_up(tmp_path):
+    rig = await one_cluster(tmp_path, changes={"timing": {"cycle": "1s"}})
+    rig.world.faults.start("sidecar_exits", cluster=HOME, patience=10.0)
+    queue(rig, 2, 60.0)
+    await rig.run(300.0)
+    first, *others = (quote.text for quote in pipeline(rig).gap.quotes)
+    assert first.startswith("container dind exited with code 1")
+    assert "Cannot connect to the Docker daemon" in others
+
+
 async def test_very_short_jobs_are_no_gap(tmp_path):
     rig, gaps = await one_cluster(tmp_path, interval=20.0, duration=1.0), set()
     await rig.run(420.0, watch=lambda status: gaps.add(status.assessment.pipelines[MEMBER].gap))

@@ -87,6 +87,8 @@ def test_routine_lines_of_a_busy_controller_are_not_quoted(json_logs):
     controller.log_returned("EphemeralRunnerSet", "arc-runners", "arc-linux-bcdfg", "no room")
     run(world, clock, 60)
     assert quoted() == ["ERROR Reconciler error: no room"]
+    controller.log_about("EphemeralRunnerSet", "arc-runners", "arc-linux-bcdfg", "Failed to scale", "no room")
+    assert quoted() == ["ERROR Failed to scale: no room"]
 
 
 def test_controllers_copy_of_a_containers_status_is_not_quoted():

@@ -48,7 +48,7 @@ def test_cause_is_the_first_quote_and_may_be_sent(lines, cause):
 )
 def test_runner_that_listens_shows_no_error(lines):
     found = quotes(*lines)
-    assert found[0].text == "Listening for Jobs"
+    assert [quote.text for quote in found] == ["Listening for Jobs"]
     assert not any(quote.error or quote.private for quote in found)
 
 
