@@ -15,10 +15,10 @@ import msgspec
 import structlog
 from msgspec import Raw, Struct
 
+from monitor.model.curve import Curve
 from monitor.model.ports import Archived
 from monitor.model.records import KEPT_DAYS, NO_SAMPLE, SLOT, Chore, JobIncident, Mark, Sample
 from monitor.model.text import DAY, HOUR
-from monitor.records.samples.curves import Curve
 
 T = TypeVar("T")
 

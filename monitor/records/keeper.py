@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 import structlog
 
+from monitor.model.curve import Curve
 from monitor.model.errors import MonitorError
 from monitor.model.ports import ClusterJobs, Store
 from monitor.model.records import (
@@ -29,7 +30,7 @@ from monitor.records.checklist import UNTESTED, Checklist
 from monitor.records.incidents.tracker import IncidentTracker
 from monitor.records.queue.record import record_jobs
 from monitor.records.queue.runners import runners_of
-from monitor.records.samples.curves import Curve, Curves
+from monitor.records.samples.curves import Curves
 from monitor.records.samples.sampling import CycleSamples, Sampler
 from monitor.records.samples.trends import objective_since, with_sample
 from monitor.records.store_id import store_id

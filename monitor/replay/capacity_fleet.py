@@ -61,7 +61,7 @@ def _region(region: str, pools: Sequence[CapacityDoc]) -> RegionNeedDoc:
     return RegionNeedDoc(region, names, runners, cpu, memory, warm_cost, minutes, sentence, details)
 
 
-def _which(pools: Sequence[str]) -> str:
+def _which(pools: list[str]) -> str:
     return listed(pools) if len(pools) <= 3 else count(len(pools), "pool")
 
 

@@ -4,8 +4,7 @@ from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from msgspec import Struct
-
+from monitor.model.curve import Counts, Curve
 from monitor.model.records import JobIncident, PoolJobs, add_known
 
 STEP: Final = 10
@@ -26,19 +25,8 @@ LEAD_IN: Final = 120
 _BRIDGED: Final = 60
 """Longest time between two readings that is no gap. Cycles may be slower than ``STEP``."""
 
-Counts = tuple[int | None, int | None]
-"""Queued and running jobs; None where that is unknown."""
-
 _UNKNOWN: Final[Counts] = (None, None)
 _NO_JOBS: Final[Counts] = (0, 0)
-
-
-class Curve(Struct, frozen=True, array_like=True):
-    """The highest ``Counts`` in each step from ``since`` on. It is stored by position."""
-
-    since: int
-    step: int = STEP
-    counts: tuple[Counts, ...] = ()
 
 
 class _Reading(NamedTuple):
@@ -69,7 +57,7 @@ class Curves:
         for incident in incidents[-MOST_CURVES:]:
             curve = curves.get(incident.id)
             if not incident.resolved:
-                curve = curve or Curve(int(incident.started_at - LEAD_IN) // STEP * STEP)
+                curve = curve or Curve(int(incident.started_at - LEAD_IN) // STEP * STEP, STEP)
                 curve = _with_readings(curve, self._readings, incident.pools)
             if curve is not None:
                 found[incident.id] = curve

@@ -4,12 +4,13 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from monitor.model.curve import Counts
 from monitor.model.records import JobIncident
 from monitor.model.switch import HistoryEntry, Intent
 from monitor.model.text import DAY
 from monitor.records.archive import DAYS, HOURS, Archive, Part
 from monitor.records.incidents.tracker import RESOLVED_AFTER
-from monitor.records.samples.curves import LEAD_IN, Counts, total
+from monitor.records.samples.curves import LEAD_IN, total
 from monitor.records.schema import IncidentSeriesDoc, JobCountsDoc, MarkDoc
 
 RERUN_BEGUN: Final = "rescue begun"

@@ -2,9 +2,10 @@
 
 from dataclasses import replace
 
+from monitor.model.curve import Curve
 from monitor.model.job_place import JobState
 from monitor.model.records import IncidentState, JobIncident, PoolJobs, UnfinishedJob
-from monitor.records.samples.curves import LEAD_IN, MOST_CURVES, MOST_STEPS, STEP, Curve, Curves
+from monitor.records.samples.curves import LEAD_IN, MOST_CURVES, MOST_STEPS, STEP, Curves
 
 START = 1_800_000_000
 INCIDENT = JobIncident("i-1", IncidentState.ONGOING, START, START, START, ("linux", "gpu"), ("linux",), ("eu",))
