@@ -7,6 +7,7 @@ from rich.console import Console
 from support.e2e.conflicts import FORMS, THIRD, WATCHED, in_conflict
 from support.e2e.installations import INSTALLATIONS, PLANNED, QUICK_START, TOKEN
 from support.e2e.rig import AWAY, HOME
+from support.truth.said import SLACK
 
 from monitor.metrics import render
 from monitor.model.errors import Permanent
@@ -134,3 +135,39 @@ async def test_conflict_is_gone_with_the_duplicate(tmp_path):
     shown = document(await rig.run(WATCHED))
     assert shown.conflicts == []
     assert answer(shown, AWAY).healthy
+
+
+async def slack(rig):
+    return [message for message in (await rig.reported()).messages if message.channel == SLACK]
+
+
+@pytest.mark.parametrize(
+    ("form", "installation"), [case for case in CASES if FORMS[case[0]].code == "DuplicateScaleSet"]
+)
+async def test_slack_gets_the_conflict_once_without_waiting_for_the_digest(tmp_path, form, installation):
+    rig = await in_conflict(tmp_path, form, installation)
+    [conflict] = document(rig.status).conflicts
+    [message] = await slack(rig)
+    assert message.at - conflict.since <= 60.0
+    heading = message.text.splitlines()[0]
+    assert "409" in heading
+    assert all(contender.cluster in heading for contender in conflict.contenders)
+    assert ("deletes the scale set on GitHub" in message.text) == (form != "orphan")
+    assert "`helm " not in message.text, "the first step of the fix is harmful without the others"
+
+
+async def test_slack_names_all_pools_and_both_clusters_in_one_message(tmp_path):
+    [message] = await slack(await in_conflict(tmp_path, pools=("linux", "gpu")))
+    assert f"(409 Conflict): gpu and linux in {HOME} and {AWAY}*" in message.text
+
+
+async def test_slack_resolves_a_conflict_once_although_the_session_changed_sides(tmp_path):
+    rig = await in_conflict(tmp_path)
+    rig.world.faults.start("listener_oom", cluster=HOME, scale_set="linux")
+    await rig.run(4 * WATCHED)
+    assert len(await slack(rig)) == 1
+    rig.world.arcs[HOME].uninstall("linux", at_github=False)
+    await rig.run(3 * WATCHED)
+    _, resolved = await slack(rig)
+    assert resolved.text.count("Resolved: ") == 1
+    assert resolved.text.endswith(f"linux in {HOME} and {AWAY}")

@@ -122,9 +122,9 @@ OUTAGES = {
     "duplicate": Outage(
         duplicate,
         (
-            "installed twice (409 Conflict): linux in eu-west",
-            "Outside peak hours",
-            "`helm ",
+            "installed twice (409 Conflict): linux in eu-west and us-east",
+            "Do not just uninstall",
+            "`arc-monitor explain linux`",
             "Resolved: The same scale set",
         ),
         (),
