@@ -346,6 +346,9 @@ web:
   # notification link. Links are single-use and expire after 15 minutes. Requires token_file; anyone
   # with a token can take these actions.
   #actions: false
+  # Export arc_monitor_runner_job_info, with the pod, repository, workflow and job of each busy
+  # runner. Anyone who can read /metrics sees these names, and each job adds a series to Prometheus.
+  #job_metrics: false
   # Certificate chain and private key (PEM), reloaded after renewal. Default: plain HTTP.
   #tls: {cert_file: /etc/arc-monitor/tls/tls.crt, key_file: /etc/arc-monitor/tls/tls.key}
   # Maximum concurrent connections per listen address. At the limit, a new connection replaces an

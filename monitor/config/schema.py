@@ -659,6 +659,11 @@ class WebSection(Section):
         " notification link. Links are single-use and expire after 15 minutes. Requires token_file; anyone with a"
         " token can take these actions.",
     )
+    job_metrics: bool = Field(
+        default=_WEB.job_metrics,
+        description="Export arc_monitor_runner_job_info, with the pod, repository, workflow and job of each busy"
+        " runner. Anyone who can read /metrics sees these names, and each job adds a series to Prometheus.",
+    )
     tls: TlsSection | None = Field(
         default=None,
         description="Certificate chain and private key (PEM), reloaded after renewal. Default: plain HTTP.",

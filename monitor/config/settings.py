@@ -442,6 +442,7 @@ def _web(base: Path, section: WebSection) -> WebSettings:
         open_paths=section.open_paths,
         local_only=section.open_to == "local",
         actions=section.actions,
+        job_metrics=section.job_metrics,
         cert_file=_path(base, section.tls.cert_file) if section.tls else "",
         key_file=_path(base, section.tls.key_file) if section.tls else "",
         max_connections=section.max_connections,

@@ -338,7 +338,7 @@ class Daemon:
             status = replace(status, recorded=self._recorder.recorded)
         grafana_url = self.settings.alertmanager.grafana_url
         status = replace(status, deliveries=self._components.notifier.deliveries, grafana_url=grafana_url)
-        status = replace(status, config_parts=self.settings.parts)
+        status = replace(status, config_parts=self.settings.parts, job_metrics=self.settings.web.job_metrics)
         self.jobs.update(status, self._components)
         await self._compare(status)
         await self._coverage.share(status)

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from itertools import chain
 from types import ModuleType
 
-from monitor.metrics import github, health, members, pools, process, records, switches
+from monitor.metrics import github, health, jobs, members, pools, process, records, switches
 from monitor.metrics.exposition import Kind, Metric, Rendered, Samples, rendered
 from monitor.model.status import Status
 
@@ -17,6 +17,7 @@ FAMILIES = {
     "Pools and decisions": pools,
     "Queue time, runner hours and incidents": records,
     "Members": members,
+    "Jobs": jobs,
     "Switches": switches,
     "GitHub": github,
 }

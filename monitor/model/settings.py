@@ -258,6 +258,7 @@ class WebSettings:
         answer_timeout: seconds for the client to read a complete response.
         local_only: without a token file, show the page and the API only to clients on this machine or in this pod.
         actions: operators may confirm actions on the page; needs ``token_file``.
+        job_metrics: export the repository, workflow and job of each busy runner.
     """
 
     host: str = "127.0.0.1"
@@ -272,6 +273,7 @@ class WebSettings:
     answer_timeout: float = 30.0
     local_only: bool = False
     actions: bool = False
+    job_metrics: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,7 @@ from monitor.model.fleet import HOSTED, Member, Pool
 from monitor.model.flow import NO_JOBS, QUARTER, UNKNOWN_FLOW, Flow
 from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
-from monitor.model.pipeline import Pipeline
+from monitor.model.pipeline import Pipeline, RunnerCensus
 from monitor.model.records import PoolJobs
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, StepAction
@@ -232,6 +232,11 @@ class Capacity:
         cluster = self._clusters.get(member.cluster)
         return () if cluster is None else cluster.gauges(member)
 
+    def runners(self, member: Member) -> tuple[RunnerCensus, ...]:
+        """Return the runners of the member's scale sets; () if they could not be read."""
+        cluster = self._clusters.get(member.cluster)
+        return () if cluster is None else cluster.runners(member)
+
 
 def service_doc(found: ServiceStatistics | None) -> ServiceDoc | None:
     """Return the Actions service's counters of one member."""
@@ -258,6 +263,7 @@ class _Cluster:
         for trouble in seen.runner_troubles or ():
             self._troubles[trouble.namespace, trouble.scale_set].append(trouble)
         owners = {item.name: (item.scale_set_namespace, item.scale_set_name) for item in seen.listeners or ()}
+        self._runners = {(census.namespace, census.scale_set): census for census in seen.runner_census or ()}
         self._gauges: defaultdict[_Owner, list[ListenerGauges]] = defaultdict(list)
         for gauges in seen.listener_gauges or ():
             if gauges.listener in owners:
@@ -270,6 +276,9 @@ class _Cluster:
 
     def gauges(self, member: Member) -> tuple[ListenerGauges, ...]:
         return tuple(item for owner in self._of(member) for item in self._gauges.get(owner, ()))
+
+    def runners(self, member: Member) -> tuple[RunnerCensus, ...]:
+        return tuple(self._runners[owner] for owner in self._of(member) if owner in self._runners)
 
     def _of(self, member: Member) -> list[_Owner]:
         owners = self._owners.get(member.scale_set, [])

@@ -17,6 +17,9 @@ BLIND = "The daemon loses visibility"
 BY_ARC = "ARC's listeners are scraped too"
 """Not in the story: panels of metrics that ARC itself exports."""
 
+BY_KUBELET = "Kubelets are scraped too"
+"""Not in the story either: panels that join the kubelet's metrics."""
+
 MOMENTS: Mapping[str, Mapping[str, str]] = {
     "fleet-overview": {"Checklist": CONFLICT, "Findings": CONFLICT, "Job startup time": BY_ARC},
     "pool-detail": {
@@ -25,6 +28,9 @@ MOMENTS: Mapping[str, Mapping[str, str]] = {
         "Gate drift": FAILBACK,
         "Fenced": RETURN,
         "Failed readiness checks": RETURN,
+        "CPU by workflow": BY_KUBELET,
+        "Memory by workflow": BY_KUBELET,
+        "Peak memory by job": BY_KUBELET,
     },
     "cluster-detail": {
         "Findings": CONFLICT,

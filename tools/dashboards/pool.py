@@ -25,6 +25,7 @@ from tools.dashboards.words import (
     pool,
     readable,
 )
+from tools.dashboards.workflows import workflows
 
 
 def pool_detail() -> dict[str, Any]:
@@ -42,6 +43,7 @@ def pool_detail() -> dict[str, Any]:
             f"Standbys (needs {STANDBY})": _standbys(),
             "Jobs and runners": [*_jobs(), lost_jobs()],
             "Runner hours": runner_hours(),
+            "CPU and memory by workflow": workflows(),
         },
     )
 

@@ -4,7 +4,7 @@ import pytest
 from support.alerting.play import MonitoringStack
 from support.alerting.queries import panels, substituted
 
-from tools.dashboards.moments import BY_ARC, MOMENTS, moment
+from tools.dashboards.moments import BY_ARC, BY_KUBELET, MOMENTS, moment
 
 pytestmark = [
     pytest.mark.real("prometheus"),
@@ -13,7 +13,7 @@ pytestmark = [
     pytest.mark.slow,
 ]
 PANELS = {tuple(name.split(": ", 1)): panel for name, panel in panels()}
-PLAYED = [name for name in PANELS if moment(*name) != BY_ARC]
+PLAYED = [name for name in PANELS if moment(*name) not in {BY_ARC, BY_KUBELET}]
 
 
 def answered(monitoring: MonitoringStack, expr: str, start: float, end: float) -> bool:
