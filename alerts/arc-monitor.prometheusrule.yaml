@@ -232,7 +232,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Jobs are queued or failing, and need you ({{ $labels.reason }})
+        summary: 'Jobs are queued or failing in{{ range printf "max by (pool) (arc_monitor_pool_paging{installation=%q,incident=%q})" $labels.installation $labels.incident | query | sortByLabel "pool" }} {{ .Labels.pool }},{{ end }} and need you. Cause: {{ with printf "arc_monitor_incident_jobs_delayed{installation=%q,incident=%q,code=~%q}" $labels.installation $labels.incident ".+" | query }}{{ . | first | label "code" }}{{ else }}unknown{{ end }} ({{ $labels.reason }})'
         description: Run `arc-monitor report {{ $labels.incident }}` for the impact, the cause and the next step.
         runbook_url: http://localhost:9630/docs/runbooks/urgent-incident.md
         dashboard: /d/arc-monitor-fleet

@@ -520,6 +520,8 @@ tests:
 - name: 'ArcMonitorUrgentIncident: one page for all pools, without a delay'
   interval: 1m
   input_series:
+  - series: arc_monitor_incident_jobs_delayed{incident="i-1",code="RegionDark",job="arc-monitor",instance="a:9630"}
+    values: _x4 3x5 stale
   - series: arc_monitor_pool_paging{pool="linux-x64",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
     values: _x4 1x5 stale
   - series: arc_monitor_pool_paging{pool="gpu",incident="i-1",reason="blocked",job="arc-monitor",instance="a:9630"}
@@ -535,7 +537,7 @@ tests:
         incident: i-1
         reason: blocked
       exp_annotations:
-        summary: Jobs are queued or failing, and need you (blocked)
+        summary: 'Jobs are queued or failing in gpu, linux-x64, and need you. Cause: RegionDark (blocked)'
         description: Run `arc-monitor report i-1` for the impact, the cause and the next step.
         runbook_url: http://localhost:9630/docs/runbooks/urgent-incident.md
         dashboard: /d/arc-monitor-fleet

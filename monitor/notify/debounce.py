@@ -70,7 +70,7 @@ class Debouncer:
         self._seen_at = {key: self._seen_at[key] for key in self.active} | dict.fromkeys(alerts, now)
         missing = ((key, alert) for key, alert in self.active.items() if key not in settled)
         return settled | {
-            key: replace(alert, gone=key not in alerts)
+            key: replace(alert, gone_at=None if key in alerts else self._seen_at[key])
             for key, alert in missing
             if now - self._seen_at[key] < alert.lingers
         }

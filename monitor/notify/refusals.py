@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 from monitor.model.status import REFUSING_AFTER, Delivery
-from monitor.model.text import span
 from monitor.model.verdict import Severity
 from monitor.notify.alert import Alert, AlertUpdate
 from monitor.notify.present import Present
@@ -33,9 +32,6 @@ def probe(delivery: Delivery, now: float) -> list[AlertUpdate]:
     if refusal is None or now - refusal.since < REFUSING_AFTER:
         return []
     labels = {"alertname": NOTIFY_FAILING, "receiver": delivery.receiver, "severity": Severity.TICKET}
-    summary = (
-        f"arc-monitor couldn't send to {receiver_name(delivery.receiver)} for {span(now - refusal.since)}. "
-        "To see what you missed, run `arc-monitor history`"
-    )
+    summary = f"Messages to {receiver_name(delivery.receiver)} failed, so you may have missed some"
     alert = Alert(labels, {"summary": summary, "description": summary, "runbook_url": ""}, refusal.since)
     return [AlertUpdate(alert, now, over=True)]

@@ -39,7 +39,7 @@ class _Alert(Struct, frozen=True, omit_defaults=True):
     step: str = ""
     links: dict[str, str] = {}
     ends: bool = True
-    gone: bool = False
+    gone_at: float | None = None
     incident: str = ""
     restates: bool = False
     thread: Thread | None = None
@@ -204,7 +204,7 @@ def _stored(alert: Alert) -> _Alert:
         step=alert.step,
         links=link_annotations(alert),
         ends=alert.ends,
-        gone=alert.gone,
+        gone_at=alert.gone_at,
         incident=alert.incident,
         restates=alert.restates,
         thread=alert.thread,
@@ -226,6 +226,6 @@ def _alert(stored: _Alert) -> Alert:
         thread=stored.thread,
         escalation=stored.escalation,
         facts=stored.facts,
-        gone=stored.gone,
+        gone_at=stored.gone_at,
         inherited=True,
     )

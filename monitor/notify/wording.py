@@ -4,15 +4,35 @@ Alerts decide when a message is sent and how urgent it is. They add a line of th
 not say, such as a switch that waits for approval.
 """
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.model.records import JobIncident
 from monitor.model.status import Status
-from monitor.model.text import count, inline, one_line
+from monitor.model.text import count, inline, one_line, span
 from monitor.notify.alert import Alert, AlertUpdate, summary_of
 from monitor.records.incidents.paging import why_paged
-from monitor.records.incidents.text import cause_lines, impact_sentence, incident_title, response_sentence
+from monitor.records.incidents.text import cause_lines, impact_sentence, incident_title, response_sentence, some_names
+
+_PAST = {
+    "is": "was",
+    "isn't": "wasn't",
+    "are": "were",
+    "aren't": "weren't",
+    "has": "had",
+    "hasn't": "hadn't",
+    "have": "had",
+    "can": "could",
+    "can't": "couldn't",
+    "doesn't": "didn't",
+    "don't": "didn't",
+    "keeps": "kept",
+    "needs": "needed",
+    "exists": "existed",
+    "share": "shared",
+}
+"""The verbs of our own titles."""
 
 
 def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
@@ -20,7 +40,34 @@ def with_records(updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertU
     if not any(update.alert.incident for update in updates):
         return tuple(updates)
     incidents = {incident.id: incident for incident in status.records.incidents}
-    return tuple(replace(update, record=_record_for(update, incidents)) for update in updates)
+    records = ((update, _record_for(update, incidents)) for update in updates)
+    return tuple(replace(update, record=record, runs_in=_runs_in(record, status)) for update, record in records)
+
+
+def _runs_in(incident: JobIncident | None, status: Status) -> tuple[str, ...]:
+    """Return the open clusters of those pools of an incident that have more than one."""
+    pools = (status.fleet.pools[name] for name in (incident.pools if incident else ()) if name in status.fleet.pools)
+    states = (status.pools[pool.name] for pool in pools if len(pool.members) > 1 and pool.name in status.pools)
+    return tuple(sorted({cluster for state in states for cluster in state.open}))
+
+
+def in_the_past(title: str) -> str:
+    """Return one of our titles for a problem that has ended: ``Cluster was down``. Names after a colon are kept."""
+    what, colon, where = title.partition(": ")
+    return re.sub(r"[\w'./-]+", _past_word, what) + colon + where
+
+
+def _past_word(found: re.Match[str]) -> str:
+    past = _PAST.get(found[0].lower())
+    if past is None:
+        return found[0]
+    return past.capitalize() if found[0][0].isupper() else past
+
+
+def ended(summary: str, update: AlertUpdate) -> str:
+    """Return the summary of a resolved alert without an incident, with the duration of its problem."""
+    seconds = (update.alert.gone_at or update.at) - update.alert.since
+    return in_the_past(summary) + (f". It lasted {span(seconds)}." if seconds >= 1 else "")
 
 
 def _record_for(update: AlertUpdate, incidents: Mapping[str, JobIncident]) -> JobIncident | None:
@@ -34,7 +81,9 @@ def _record_for(update: AlertUpdate, incidents: Mapping[str, JobIncident]) -> Jo
 
 def lead(incident: JobIncident) -> str:
     """Return the impact and the cause in one line: ``At least 20 linux jobs queued in eu-west. Cluster is down``."""
-    return inline(f"{incident_title(incident)}. {incident.cause.title or 'Cause unknown'}")
+    cause = incident.cause.title or "Cause unknown"
+    is_seen = incident.mitigated and incident.cause.seen_at in {None, incident.updated_at}
+    return inline(f"{incident_title(incident)}. {cause if incident.jobs_wait or is_seen else in_the_past(cause)}")
 
 
 def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
@@ -46,10 +95,13 @@ def account(update: AlertUpdate, incident: JobIncident) -> list[str]:
     # The counts are those of one scale set, and out of date once the cause is no longer seen.
     current = is_present and len(incident.pools) == 1 and incident.cause.seen_at == incident.updated_at
     counts = incident.cause.counts if current else ""
-    sentences = [impact_sentence(impact) if impact.delayed or impact.lost else ""]
+    sentences = [impact_sentence(impact, total=False) if impact.delayed or impact.lost else ""]
     if 0 < impact.stranded < impact.queued:
         sentences.append(f"The queue includes {count(impact.stranded, 'stranded job')}.")
     sentences.append(response_sentence(incident))
+    if incident.closed_at is not None:
+        sentences.append(f"The incident lasted {span(incident.closed_at - incident.started_at)}.")
+        sentences += [f"Jobs now run in {some_names(update.runs_in)}."] if update.runs_in else []
     why = why_paged(incident) if incident.is_paging else ""
     return [line for line in (*map(inline, causes), inline(counts), inline(" ".join(sentences)), why) if line]
 

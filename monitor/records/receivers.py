@@ -35,6 +35,11 @@ def refusal_sentence(delivery: Delivery, now: float) -> str:
     return f"Messages to {name} have failed for {span(now - refusal.since)}. Last error: {answer}"
 
 
+def refusals_text(status: Status) -> str:
+    """Return the sentences for all receivers that keep refusing; empty if there is none."""
+    return " ".join(refusal_sentence(delivery, status.at) for delivery in refusing(status.deliveries))
+
+
 def whole_checklist(status: Status) -> tuple[Chore, ...]:
     """Return the checklist, led by the receivers that keep refusing. Those are known only after the cycle."""
     failing = refusing(status.deliveries)
@@ -45,7 +50,7 @@ def whole_checklist(status: Status) -> tuple[Chore, ...]:
         title=TITLE,
         severity=Severity.TICKET,
         subjects=tuple(receiver_name(delivery.receiver) for delivery in failing),
-        detail=" ".join(refusal_sentence(delivery, status.at) for delivery in failing),
+        detail=refusals_text(status),
         next_step=NEXT_STEP,
         since=min(delivery.refusal.since for delivery in failing if delivery.refusal),
     )

@@ -31,7 +31,7 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
-from monitor.records import alert_names
+from monitor.records import alert_names, receivers
 from monitor.records.alert_names import LOUDNESS
 from monitor.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.records.incidents.paging import needs_operator_now
@@ -77,7 +77,7 @@ def headline(status: Status) -> HeadlineDoc:
     if incident is not None:
         general = _in_words_of(incident, general, status)
     found = with_coverage(with_stranded_jobs(general, status), status)
-    for fact in (unready_nodes(status), _closed_by_pause(status)):
+    for fact in (unready_nodes(status), _closed_by_pause(status), receivers.refusals_text(status)):
         if fact not in found.sentence:
             found = structs.replace(found, sentence=f"{found.sentence} {fact}".strip())
     return structs.replace(found, attention=_attention(found, status))
@@ -207,6 +207,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _rerouted(status)
         or _queue_unknown(status)
         or _stopped(status)
+        or _not_delivered(status)
         or _refused(status)
         or _differs(status)
         or _lost_source(status)
@@ -754,6 +755,14 @@ def _stopped(status: Status) -> HeadlineDoc | None:
     if not status.stopped:
         return None
     return HeadlineDoc("warn", US, "The kill switch is on", f"All switches are blocked: {status.stopped}")
+
+
+def _not_delivered(status: Status) -> HeadlineDoc | None:
+    names = [receivers.receiver_name(delivery.receiver) for delivery in receivers.refusing(status.deliveries)]
+    if not names:
+        return None
+    title = f"{receivers.TITLE} to {name_list(names)}"
+    return HeadlineDoc("warn", OBSERVER, title, receivers.refusals_text(status), next_step=receivers.NEXT_STEP)
 
 
 def _refused(status: Status) -> HeadlineDoc | None:

@@ -12,10 +12,10 @@ from support.redaction.management import NAMESPACE, management
 
 pytestmark = pytest.mark.slow
 
-RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa")
-WITH_OVERFLOW = {"ed678c92", "a0b66d5a", "fe1377fa"}
-WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa"}
-WITH_JOB_LOG = {"fe1377fa"}
+RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa", "147d24e6")
+WITH_OVERFLOW = {"ed678c92", "a0b66d5a", "fe1377fa", "147d24e6"}
+WITH_RESCUE = {"790db83", "48c372f", "ed678c92", "a0b66d5a", "fe1377fa", "147d24e6"}
+WITH_JOB_LOG = {"fe1377fa", "147d24e6"}
 
 SOON = {"Retry-After": "10"}
 """Without it, each test would wait 90 seconds for the next attempt."""

@@ -57,6 +57,9 @@ def overdue_incidents(status: Status) -> set[str]:
 
 
 def _is_overdue(incident: JobIncident, status: Status) -> bool:
+    # Idle runners beside requested jobs may be a total outage, and nothing but a person can tell.
+    if incident.cause.doubted:
+        return True
     pools = incident.open_pools
     if any((status.records.of(pool).oldest(status.at) or 0.0) >= LONGEST_WAIT for pool in pools):
         return True

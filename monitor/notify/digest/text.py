@@ -2,11 +2,13 @@
 
 import math
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime, tzinfo
 from typing import NamedTuple
 
 from monitor.assess.rules.losses import BECAUSE, REMEDIES, RUNNERS_LOST
+from monitor.model.capacity import CapacityDoc
 from monitor.model.losses import LossCause
 from monitor.model.member_name import MemberName
 from monitor.model.money import with_currency
@@ -14,12 +16,16 @@ from monitor.model.records import JobIncident
 from monitor.model.text import HOUR, count, inline, name_list, span
 from monitor.notify.digest.queue import Ticket
 from monitor.notify.slack_text import LONGEST, escaped, fitted, size
+from monitor.notify.wording import in_the_past
 from monitor.records.incidents.causes import ALL_BUSY, COLD_START
 from monitor.records.samples.objective import WHOLE
 from monitor.records.schema import PoolReviewDoc, ReviewDoc
 
 _MOST_OBJECTIVES = 3
 _LONGEST_LINE = 400
+_LONGEST_STEP = 1500
+"""Bytes of a step, whose command may name many runners."""
+
 _MORE = "... and {} more. Run `arc-monitor status` and `arc-monitor report` for the rest."
 
 
@@ -43,7 +49,14 @@ class _Item(NamedTuple):
 
 
 def digest_text(
-    day: ReviewDoc, tickets: Sequence[Ticket], incidents: Sequence[JobIncident], week: Week | None, page_url: str
+    day: ReviewDoc,
+    tickets: Sequence[Ticket],
+    incidents: Sequence[JobIncident],
+    week: Week | None,
+    page_url: str,
+    *,
+    sizes: Mapping[str, CapacityDoc],
+    zone: tzinfo | None,
 ) -> str:
     """Return the message, which fits into one post; empty if there is nothing new.
 
@@ -53,21 +66,29 @@ def digest_text(
         incidents: those that affected jobs in that time, and did not page.
         week: None except once a week.
         page_url: address of the status page; empty if it is not configured.
+        sizes: by pool, the capacity of those whose jobs waited for runners.
+        zone: in which times are shown.
     """
     page_url = page_url.rstrip("/")
     by_code: dict[str, list[Ticket]] = defaultdict(list)
     for ticket in tickets:
-        by_code[ticket.code].append(ticket)
+        # A problem that has ended without holding up a job is nothing to read.
+        if not ticket.ended or ticket.affects_jobs:
+            by_code[ticket.code].append(ticket)
     items = list(_losses(day, page_url))
     if items:
         by_code.pop(RUNNERS_LOST.code, None)  # the report has counted these jobs
     codes = dict.fromkeys([*by_code, *(incident.cause.code for incident in incidents)])
-    items += [_cause(by_code[code], [own for own in incidents if own.cause.code == code], page_url) for code in codes]
+    items += [
+        _cause(by_code[code], [own for own in incidents if own.cause.code == code], page_url, sizes, zone)
+        for code in codes
+    ]
     items.sort(key=lambda item: (-item.jobs, not item.lasts, item.what))
     missed, weekly = list(_missed_objectives(day)), list(_weekly(week)) if week else []
     if not (items or missed or weekly):
         return ""
-    lines = [f":clipboard: *Runner digest for the last {span(round(day.until - day.since, -1))}*", *missed]
+    period = round(day.until - day.since, -1)  # whole hours, so the first digest may have none
+    lines = [f":clipboard: *Runner digest{f' for the last {span(period)}' if period >= HOUR else ''}*", *missed]
     room = LONGEST - size("\n".join([*lines, _MORE.format(len(items)), *weekly]))
     for shown, item in enumerate(items):
         paragraph = _paragraph(item)
@@ -90,7 +111,7 @@ def _line(text: str) -> str:
 
 def _paragraph(item: _Item) -> str:
     link = f" <{escaped(item.link)}|Details>" if item.link.startswith("http") else ""
-    step = f"\n    {fitted(item.step, _LONGEST_LINE)}" if item.step else ""
+    step = f"\n    {fitted(item.step, _LONGEST_STEP)}" if item.step else ""
     return f"• {_line(item.what)}{link}{step}"
 
 
@@ -117,16 +138,23 @@ def _losses(day: ReviewDoc, page_url: str) -> Iterator[_Item]:
             yield _Item(jobs, lasts=False, what=what, step=REMEDIES[cause], link=runbook)
 
 
-def _cause(tickets: Sequence[Ticket], incidents: Sequence[JobIncident], page_url: str) -> _Item:
+def _cause(
+    tickets: Sequence[Ticket],
+    incidents: Sequence[JobIncident],
+    page_url: str,
+    sizes: Mapping[str, CapacityDoc],
+    zone: tzinfo | None,
+) -> _Item:
     """Return the item for the tickets and incidents with one code; there is at least one of them."""
     lasts = any(not ticket.ended for ticket in tickets) or any(not incident.closed for incident in incidents)
-    state = "Still open." if lasts else "It has ended."
     first = min(tickets, key=lambda ticket: ticket.ended, default=None)
     subjects = [ticket.subject for ticket in tickets]
     if first and not incidents:
         step = f"To investigate, run: {first.step}" if first.step.startswith("`") else first.step
         # Without the page's address, a runbook's link leads to localhost.
-        return _Item(0, lasts, f"{first.title}{_where(subjects)}. {state}", step, page_url and first.link)
+        when = _when(first.since, None if lasts else first.until, zone)
+        title, seen = (first.title, first.detail) if lasts else (in_the_past(first.title), _as_seen(first))
+        return _Item(0, lasts, f"{title}{_where(subjects)}. {when} {seen}".strip(), step, page_url and first.link)
     worst = max(incidents, key=lambda incident: incident.impact.job_seconds)
     delayed = sum(incident.impact.delayed for incident in incidents)
     # Jobs that lost their runner have an item of their own, with their own cause.
@@ -134,24 +162,52 @@ def _cause(tickets: Sequence[Ticket], incidents: Sequence[JobIncident], page_url
     longest = max(incident.impact.longest_wait for incident in incidents)
     named = {MemberName.parse(subject).pool for subject in subjects}
     subjects += [pool for incident in incidents for pool in incident.pools if pool not in named]
+    title = worst.cause.title or "Cause unknown"
     sentences = [
         f"At least {count(delayed, 'job')} waited, for up to {span(longest)}." if delayed else "",
         f"At least {count(failed, 'job')} failed." if failed else "",
-        f"{worst.cause.title or 'Cause unknown'}{_where(subjects)}.",
+        f"{title if lasts else in_the_past(title)}{_where(subjects)}.",
         f"It happened {len(incidents)} times." if len(incidents) > 1 else "",
-        state,
+        _when(
+            worst.started_at, None if lasts else worst.affected_at, zone, "The worst" if len(incidents) > 1 else "It"
+        ),
     ]
-    step, link = worst.next_step or _step_afterwards(worst), page_url and f"{page_url}/incidents/{worst.id}"
+    step, link = worst.next_step or _step_afterwards(worst, sizes), page_url and f"{page_url}/incidents/{worst.id}"
     return _Item(delayed + failed, lasts, " ".join(filter(None, sentences)), step, link)
 
 
-def _step_afterwards(incident: JobIncident) -> str:
+def _as_seen(ticket: Ticket) -> str:
+    return f"Reported then: {ticket.detail}" if ticket.detail else ""
+
+
+def _when(since: float, until: float | None, zone: tzinfo | None, subject: str = "It") -> str:
+    """Return when a problem began and how long it lasted; ``until`` is None while it is open."""
+    if not since:  # a ticket of an older release
+        return "Still open." if until is None else ""
+    began = f"{subject} began at {datetime.fromtimestamp(since, zone):%H:%M %Z on %b %d}"
+    return f"{began}. Still open." if until is None else f"{began} and lasted {span(until - since)}."
+
+
+def lacked_runners(incident: JobIncident) -> bool:
+    """Return whether a higher maxRunners or minRunners would have shortened an incident."""
+    return incident.cause.code == ALL_BUSY or incident.cause.detail == COLD_START
+
+
+def _step_afterwards(incident: JobIncident, sizes: Mapping[str, CapacityDoc]) -> str:
     """Return what to do about an incident that has ended. A command that inspects the cluster would show nothing."""
-    if incident.cause.code == ALL_BUSY:
-        return "Raise maxRunners. To find the value: `arc-monitor report --capacity`"
-    if incident.cause.detail == COLD_START:
-        return "Keep some runners warm with minRunners. To find the value: `arc-monitor report --capacity`"
-    return f"See what happened: `arc-monitor report {incident.id}`"
+    if not lacked_runners(incident):
+        return f"See what happened: `arc-monitor report {incident.id}`"
+    key = "maxRunners" if incident.cause.code == ALL_BUSY else "minRunners"
+    details = "`arc-monitor report --capacity`"
+    answers = [sizes[pool] for pool in incident.pools if pool in sizes and sizes[pool].needed is not None]
+    for answer in answers:
+        if values := [f"{value.value} in {value.cluster}" for value in answer.values if value.key == key]:
+            provisional = " (provisional)" if answer.provisional else ""
+            return f"For {answer.pool}, raise {key} to {name_list(values)}{provisional}. Details: {details}"
+    if answers:
+        # The replay may well find that no higher value is needed to meet the objective.
+        return f"Replay of the {answers[0].pool} jobs: {inline(answers[0].summary)} Details: {details}"
+    return f"A higher {key} may help. Once more jobs have run, {details} gives the value."
 
 
 def _where(subjects: Iterable[str]) -> str:

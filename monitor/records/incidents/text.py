@@ -82,14 +82,16 @@ def cause_sentence(incident: JobIncident) -> str:
     return cause.sentence
 
 
-def impact_sentence(impact: Impact) -> str:
-    """Return what an incident did to jobs."""
+def impact_sentence(impact: Impact, *, total: bool = True) -> str:
+    """Return what an incident did to jobs. A short message leaves out the ``total`` queue time."""
     causes = f" ({causes_text(by_cause(impact.runners_lost))})" if impact.runners_lost else ""
     lost = f" At least {count(impact.lost, 'job')} lost{causes}." if impact.lost else ""
     if not impact.delayed:
         return f"No job was seen queued for over a minute.{lost}"
-    minutes, longest = count(int(impact.job_seconds / 60), "minute"), span(impact.longest_wait)
-    return f"At least {count(impact.delayed, 'job')} waited, {minutes} in total. Longest wait seen: {longest}.{lost}"
+    waited = f"At least {count(impact.delayed, 'job')} waited, for up to {span(impact.longest_wait)}."
+    # The total includes the jobs that waited for less than a minute, so it is no product of the two other figures.
+    minutes = f" The queue time of all jobs adds up to {count(int(impact.job_seconds / 60), 'minute')}."
+    return f"{waited}{minutes if total else ''}{lost}"
 
 
 def response_sentence(incident: JobIncident) -> str:

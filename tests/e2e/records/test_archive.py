@@ -163,5 +163,6 @@ async def test_the_review_has_objective_incidents_hours_and_cost_within_80_colum
     assert "linux-x64 | 200 | 20s | 99% in 5m | 95% (too low)" in words
     assert "east | 20.0 | 5.0 | 5.00 | 1.25" in words
     assert "Switches: 1 overflow. Overflow: 0.1 hours." in words
-    assert "At least 12 jobs waited, 200 minutes in total. Longest wait seen: 27m. At least 2 jobs lost." in words
+    assert "At least 12 jobs waited, for up to 27m. The queue time of all jobs adds up to 200 minutes." in words
+    assert "At least 2 jobs lost." in words
     assert "Data covers only 49m of this period." in words

@@ -71,7 +71,7 @@ async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_reso
     [chore] = [text for text in rig.slack if "Standby is untested" in text]
     assert "/incidents/" not in chore
     assert "`arc-monitor drill " in chore
-    assert [text for text in rig.slack if "Resolved: " in text and "GitHub is degraded" in text]
+    assert [text for text in rig.slack if "Resolved: " in text and "GitHub was degraded" in text]
     history = await rig.store.history(limit=1000)
     [began] = (one for one in history if one.what == IncidentEvent.BEGAN)
     assert "GitHub" in began.sentence

@@ -130,7 +130,7 @@ OUTAGES = {
         (),
     ),
     "GitHub": Outage(
-        github, ("GitHub is degraded", "Resolved: At least", "GitHub is degraded"), ("Onset", "Detection", "End")
+        github, ("GitHub is degraded", "Resolved: At least", "GitHub was degraded"), ("Onset", "Detection", "End")
     ),
     "standby dark, then the other fails": Outage(
         standby_dark,

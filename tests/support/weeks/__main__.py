@@ -3,6 +3,7 @@
 import argparse
 import asyncio
 import gc
+import math
 import sys
 import tempfile
 from concurrent.futures import ProcessPoolExecutor
@@ -10,10 +11,13 @@ from functools import partial
 from pathlib import Path
 
 import structlog
+from support.e2e.installations import INSTALLATIONS
 from support.weeks.days import Day, day, real_trace
 from support.weeks.play import DayRig, Outcome, play
 
 from monitor.status.headline import headline
+
+MESSAGES_A_WEEK = 10
 
 
 def main() -> int:
@@ -21,6 +25,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", help="days as SEED:NUMBER, or some of their hours as SEED:NUMBER:9-11.5")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--days", type=int, default=14, help="number of days, if no names are given")
+    parser.add_argument("--installation", choices=INSTALLATIONS, default="", help="play all days in this one")
     parser.add_argument("--explain", action="store_true", help="print events, states and pages as they happen")
     parser.add_argument("--slack", action="store_true", help="print each day's Slack messages")
     parser.add_argument("--jobs", type=int, help="number of processes; by default one for each core")
@@ -28,14 +33,18 @@ def main() -> int:
     names = options.names or [f"{options.seed}:{number}" for number in range(options.days)]
     outcomes = []
     with ProcessPoolExecutor(1 if options.explain else options.jobs, initializer=_prepare) as pool:
-        for name, outcome in zip(names, pool.map(partial(_played, explain=options.explain), names), strict=True):
+        days = [_day(name, options.installation) for name in names]
+        for played, outcome in zip(days, pool.map(partial(_played, explain=options.explain), days), strict=True):
             outcomes.append(outcome)
-            print(f"{name} ({_day(name).setup}): {_figures([outcome])}")
+            print(f"{played.name} ({played.installation or played.setup}): {_figures([outcome])}")
             print(*(f"  {line}\n" for line in (*outcome.wrong, *outcome.untrue)), sep="", end="", flush=True)
             print(*(f"  {line}\n" for line in outcome.slack if options.slack), sep="", end="", flush=True)
     failed = sum(bool(outcome.wrong or outcome.untrue) for outcome in outcomes)
     print(f"{failed} of {len(outcomes)} days failed. In all: {_figures(outcomes)}")
-    return int(bool(failed))
+    too_many = sum(len(outcome.slack) for outcome in outcomes) > MESSAGES_A_WEEK * math.ceil(len(outcomes) / 7)
+    if too_many:
+        print(f"That is more than {MESSAGES_A_WEEK} Slack messages a week.")
+    return int(bool(failed or too_many))
 
 
 def _figures(outcomes: list[Outcome]) -> str:
@@ -50,15 +59,15 @@ def _prepare() -> None:
     gc.set_threshold(100_000, 10, 10)
 
 
-def _day(name: str) -> Day:
+def _day(name: str, installation: str) -> Day:
     seed, number, *hours = name.split(":")
-    whole = day(int(seed), int(number), real_trace())
+    whole = day(int(seed), int(number), real_trace(), installation)
     return whole.between(*map(float, hours[0].split("-"))) if hours else whole
 
 
-def _played(name: str, *, explain: bool) -> Outcome:
+def _played(ordinary: Day, *, explain: bool) -> Outcome:
     with tempfile.TemporaryDirectory() as folder:
-        return asyncio.run(play(_day(name), Path(folder), _Narrator().look if explain else None))
+        return asyncio.run(play(ordinary, Path(folder), _Narrator().look if explain else None))
 
 
 class _Narrator:

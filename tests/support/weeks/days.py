@@ -2,12 +2,13 @@
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
 from random import Random
 
+from support.e2e.installations import PLANNED, QUICK_START, TOKEN
 from support.e2e.rig import AWAY, HOME
 
 from monitor.model.text import DAY
@@ -42,6 +43,7 @@ class Setup(StrEnum):
 
 
 _TURNS = (Setup.ONE_CLUSTER, Setup.STANDBY, Setup.OBSERVED_STANDBY, Setup.ONE_CLUSTER, Setup.ACTIVE_ACTIVE)
+_INSTALLED = {QUICK_START: Setup.ONE_CLUSTER, TOKEN: Setup.ONE_CLUSTER, PLANNED: Setup.STANDBY}
 
 
 @dataclass(frozen=True)
@@ -71,17 +73,21 @@ class Event:
 
 @dataclass(frozen=True)
 class Day:
-    """A day to play; its events are in the order of their times."""
+    """A day to play; its events are in the order of their times.
+
+    With an ``installation``, the daemon has the configuration that users get, and ``setup`` only gives the clusters.
+    """
 
     name: str
     setup: Setup
     nodes: NodesPart
     events: tuple[Event, ...]
+    installation: str = ""
 
     def between(self, first_hour: float, last_hour: float) -> "Day":
         """Return the day with only the events of these hours."""
         events = tuple(event for event in self.events if first_hour * HOUR <= event.at < last_hour * HOUR)
-        return Day(self.name, self.setup, self.nodes, events)
+        return replace(self, events=events)
 
 
 def clusters_of(setup: Setup) -> tuple[str, ...]:
@@ -89,13 +95,14 @@ def clusters_of(setup: Setup) -> tuple[str, ...]:
     return (HOME,) if setup is Setup.ONE_CLUSTER else (HOME, AWAY)
 
 
-def day(seed: int, number: int, trace: Sequence[TracedRun] = ()) -> Day:
-    """Return one day of a seed. The installations take turns, and each kind of event happens on every day.
+def day(seed: int, number: int, trace: Sequence[TracedRun] = (), installation: str = "") -> Day:
+    """Return one day of a seed. Each kind of event happens on every day.
 
+    Without an ``installation``, the setups take turns.
     Its runs are random without a ``trace``, and on a day for which that has none.
     """
     random = Random(f"{seed}:{number}")  # noqa: S311 - days must repeat
-    setup = _TURNS[number % len(_TURNS)]
+    setup = _INSTALLED[installation] if installation else _TURNS[number % len(_TURNS)]
     nodes = NodesPart(spare=random.choice((0, 0, 2)), boot=random.choice(((60.0, 100.0), (240.0, 300.0))))
     runs = _traced_runs(trace, seed, number) or _random_runs(random)
     events = [Event(run.created, "run", run, random.choice(_SOURCES)) for run in runs]
@@ -106,7 +113,7 @@ def day(seed: int, number: int, trace: Sequence[TracedRun] = ()) -> Day:
         at = max(0.0, random.choice(arrivals) + random.uniform(-5 * MINUTE, 5 * MINUTE))
         events.append(Event(at, name, faults=tuple(draw(random, clusters_of(setup), nodes))))
     events += [Event(random.choice(arrivals) + random.uniform(0, 600), "restart", restarts=True) for _ in range(2)]
-    return Day(f"{seed}:{number}", setup, nodes, tuple(sorted(events, key=lambda event: event.at)))
+    return Day(f"{seed}:{number}", setup, nodes, tuple(sorted(events, key=lambda event: event.at)), installation)
 
 
 @cache

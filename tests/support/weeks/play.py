@@ -73,18 +73,22 @@ class DayRig(RigWithoutForecasts):
         self.began: list[Event] = []
         self._skips: list[tuple[float, float]] = []
         self._shut_out_at: set[float] = set()
-        super().__init__(folder, sentinels=(REPOSITORIES[0], OUTSIDER), fleet=_fleet(day))
+        super().__init__(
+            folder, sentinels=(REPOSITORIES[0], OUTSIDER), fleet=_fleet(day), installation=day.installation
+        )
         self.world.github.add_repository(OUTSIDER)
         self.witness.every, self.witness.renders = MINUTE, False
 
     def document(self) -> Mapping[str, object]:
         document = dict(super().document())
-        layout = _AUTOMATIC.get(self.day.setup)
-        document["defaults"] = written_policy(layout) | {"mode": "auto"} if layout else {}
         if self._digest:
             document["notify"]["slack"]["digest"] = time.strftime("%H:%M UTC", time.gmtime(START))
         # One cycle for each poll. By default there are three, which see the same readings.
         document["timing"] = {"cycle": "15s"}
+        if self.installation:
+            return document
+        layout = _AUTOMATIC.get(self.day.setup)
+        document["defaults"] = written_policy(layout) | {"mode": "auto"} if layout else {}
         if self.day.setup is Setup.ONE_CLUSTER:
             # As `config init` writes it. The other days do without, because reading them takes a third of the time.
             document["clusters"][HOME]["listener_metrics"] = True

@@ -10,9 +10,11 @@ from support.clock import FakeClock
 from support.records.situations import HEALTHY, NOW, POOL, Timeline, failing, queue, with_flow, with_pool, with_verdict
 from support.samples.healthy import with_finding
 
+from monitor.model.mute import Mute
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess, SlackAccess
 from monitor.model.verdict import Health, Severity
 from monitor.notify.notifier import Notifications
+from monitor.status.build import document
 from monitor.store.sqlite import SqliteStore
 
 pytestmark = pytest.mark.anyio
@@ -165,3 +167,26 @@ async def test_end_of_an_incident_is_retried_until_slack_accepts_it(receivers):
         receivers.slack.fail = second in {360, 365}
         said |= await receivers.read({second: status})
     assert said == {20: "Needs attention now", 60: "Recovering", 370: "Resolved"}
+
+
+async def test_refusing_receiver_is_shown_and_reported_until_it_accepts_a_message(receivers):
+    receivers.pagerduty.status, receivers.pagerduty.body = 404, b"no such service"
+    await receivers.read({0: failing(), 300: failing(), 305: failing()})
+    assert "Notifications aren't being delivered to PagerDuty" in receivers.slack.received[-1]["text"]
+    receivers.restart()
+    await receivers.read({900: HEALTHY, 2000: HEALTHY})
+    shown = document(replace(HEALTHY, deliveries=receivers._process.deliveries))
+    assert shown.headline.title == "Notifications aren't being delivered to PagerDuty"
+    assert "404: no such service" in shown.overview.checklist[0].detail
+    receivers.pagerduty.status = 202
+    await receivers.read({2005: HEALTHY, 2010: HEALTHY})
+    assert "Resolved: Notifications weren't being delivered" in receivers.slack.received[-1]["text"]
+
+
+async def test_muted_ticket_does_not_delay_its_page(receivers):
+    fleet = replace(HEALTHY.fleet, mutes=(Mute("ScaleSetRollout", "It happens every night."),))
+    ticket, page = (
+        replace(failing(code="ScaleSetRollout", health=Health.DEGRADED, impact=False, severity=severity), fleet=fleet)
+        for severity in (Severity.TICKET, Severity.PAGE)
+    )
+    assert await receivers.read({0: ticket, 300: ticket, 330: page}) == {330: "Needs attention now"}
