@@ -12,6 +12,7 @@ from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
+from monitor.config.time_of_day import PATTERN as TIME_OF_DAY
 from monitor.config.time_of_day import parse_time_of_day
 from monitor.config.units import (
     CURRENCY_PATTERN,
@@ -714,6 +715,9 @@ def _time_of_day(text: str) -> str:
     return text
 
 
+TimeOfDay = Annotated[Text, AfterValidator(_time_of_day), WithJsonSchema({"type": "string", "pattern": TIME_OF_DAY})]
+
+
 def _date(text: str) -> str:
     try:
         return date.fromisoformat(text).isoformat()
@@ -747,7 +751,7 @@ class SlackSection(Section):
         default=_SLACK.severity,
         description="Minimum severity to send.",
     )
-    digest: Annotated[Text, AfterValidator(_time_of_day)] | None = Field(
+    digest: TimeOfDay | None = Field(
         default=None,
         description="Time of day and time zone of a daily digest, such as 09:00 Europe/Berlin. Tickets then go into the"
         " digest. Default: each ticket is sent at once.",
