@@ -207,7 +207,11 @@ arc-monitor demo --scenario my-own.yaml --speed 30
 
 The command exits with 0 only if all expectations are met. You can write a scenario for your own fleet. See
 [`schema.py`](../../monitor/demo/scenario/schema.py) for the keys, and the
-[simulator reference](../reference/simulator.md) for faults, traffic and nodes. Here is a complete example:
+[simulator reference](../reference/simulator.md) for faults, traffic and nodes.
+
+With `fleet: {installation: NAME}`, the daemon has the configuration that users get: `quick-start` that of
+`run --all-contexts`, `token` the same with a read-only token, and `planned` that of `setup`'s finished plan. Otherwise
+it lists every pool and repository, and may act. Here is a complete example:
 
 """
 DASHBOARDS_HEAD = """\

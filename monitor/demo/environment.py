@@ -12,15 +12,25 @@ from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
 from monitor.config import parse
 from monitor.demo.deliveries import receiver
+from monitor.demo.installations import generated, token_of
 from monitor.demo.past_weeks import OBJECTIVE, Installation, store_past_weeks
-from monitor.demo.scenario.schema import WEBHOOK_DELAY, WEBHOOK_SECRET_FILE, FleetPart, laid_over, world_arguments
+from monitor.demo.scenario.schema import (
+    WEBHOOK_DELAY,
+    WEBHOOK_SECRET_FILE,
+    FleetPart,
+    faster,
+    laid_over,
+    world_arguments,
+)
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.fleet import Policy, Thresholds, Timing
+from monitor.model.settings import LogSettings
 from monitor.sim.build import CANARY, Layout, build_world, group_name, scale_set_name, variable_name
 from monitor.sim.server import HOST, Places, WorldFiles, held_port, organization_url, serve, write_files
 from monitor.sim.webhooks import Webhooks
@@ -29,6 +39,7 @@ from monitor.status.schema import StatusDocument, decode
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 from monitor.system.http import HttpClient
+from monitor.system.log import configure
 
 POOLS = ("linux", "gpu")
 REPOSITORIES = ("web", "api", "worker")
@@ -44,12 +55,21 @@ SHORTEST_CYCLE = 0.1
 
 
 def configuration(
-    world: World, places: Places, files: WorldFiles, port: int, speed: float, fleet: FleetPart | None = None
+    world: World,
+    places: Places,
+    files: WorldFiles,
+    port: int,
+    speed: float,
+    fleet: FleetPart | None = None,
+    installed: Mapping[str, Any] | None = None,
 ) -> str:
-    """Return the configuration file as JSON, which is valid YAML; without ``fleet``, for the story's fleet."""
+    """Return the configuration file as JSON, which is valid YAML; without ``fleet``, for the story's fleet.
+
+    ``installed`` is the configuration of the fleet's installation, which then decides what is listed.
+    """
     fleet = fleet or FleetPart(pools=list(POOLS), policy={"rescue": "auto"})
     organization = places.github.rsplit("/", 1)[-1]
-    document = {
+    document: dict[str, Any] = {
         "github": {
             organization: {
                 "url": places.github,
@@ -70,7 +90,17 @@ def configuration(
         "web": {"listen": f"127.0.0.1:{port}"},
         "store": {"sqlite": str(files.token.with_name("state.db"))},
     }
-    return json.dumps(laid_over(document, fleet, speed), indent=2)
+    if installed is not None:
+        document |= {
+            "github": {name: own | {"token_file": str(files.token)} for name, own in installed["github"].items()},
+            "clusters": {
+                name: own | {"kubeconfig": str(files.kubeconfigs[name])} for name, own in installed["clusters"].items()
+            },
+            "defaults": {**_policy(speed), **faster(installed.get("defaults", {}), speed)},
+            "pools": installed.get("pools", {}),
+            "discovery": installed["discovery"],
+        }
+    return json.dumps(laid_over(document, fleet, speed, listed=installed is None), indent=2)
 
 
 def pool_section(pool: str, clusters: Iterable[str], layout: str, organization: str) -> dict[str, object]:
@@ -254,7 +284,13 @@ async def set_stage(
             files = write_files(folder, world, places)
             web_port = port or held_port()
             config = folder / "config.yaml"
-            text = configuration(world, places, files, web_port, speed, fleet)
+            installed = None
+            if fleet and fleet.installation:
+                arguments = {**asked, "repositories": REPOSITORIES, "url": world.github.url}
+                configure(LogSettings(level="error"))  # the commands run in this process, and would log each request
+                installed = await generated(fleet.installation, arguments)
+                files.token.write_text(token_of(fleet.installation, world), encoding="utf-8")
+            text = configuration(world, places, files, web_port, speed, fleet, installed)
             if fleet and fleet.webhooks:
                 text = _with_webhooks(text, world, folder)
             if history:

@@ -12,7 +12,7 @@ from monitor.config.units import parse_duration
 from monitor.demo.environment import BLIND, REQUEST_TIMEOUT, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import POLL_EVERY, Narrator, NotSeen
 from monitor.demo.scenario.expectations import Judge, Milestone, findings, is_actionable
-from monitor.demo.scenario.schema import Event, Scenario, library, read
+from monitor.demo.scenario.schema import Event, InstallationKind, Scenario, library, read
 from monitor.model.errors import ConfigError
 from monitor.status.schema import StatusDocument
 
@@ -111,10 +111,13 @@ class ScenarioRun:
         await asyncio.gather(*self._asking, return_exceptions=True)
 
     def _settled(self, status: StatusDocument) -> StatusDocument | None:
-        known = status.leader and all(pool.epoch is not None for pool in status.pools)
+        installation = self._scenario.fleet.installation
+        # An installation may discover pools, and those have no stored state.
+        adopted = installation is not None or all(pool.epoch is not None for pool in status.pools)
         early = [one for one in findings(status) if is_actionable(one) and one.code not in self._scenario.settled]
         gates = [member.actual for pool in status.pools for member in pool.members]
-        return status if known and not early and "unknown" not in gates else None
+        gates_read = "unknown" not in gates or installation is InstallationKind.QUICK_START  # it has no token
+        return status if status.leader and status.pools and adopted and gates_read and not early else None
 
     async def _run_timeline(self) -> None:
         events, began = deque(self._scenario.events), time.monotonic()

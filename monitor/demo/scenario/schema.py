@@ -4,6 +4,7 @@ Unknown keys are errors; durations are written as in the configuration (``5m``).
 """
 
 from collections.abc import Iterator, Mapping
+from enum import StrEnum
 from functools import lru_cache
 from pathlib import Path
 from typing import Annotated, Any
@@ -42,10 +43,25 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     """A mapping of the file; unknown keys are errors."""
 
 
+class InstallationKind(StrEnum):
+    """How users come by their configuration.
+
+    QUICK_START: ``run --all-contexts``, or the chart's defaults. It reads only the clusters.
+    TOKEN: the same with a read-only token; no pool or repository is listed.
+    PLANNED: every step of ``setup``'s plan. It sees everything, and acts.
+    """
+
+    QUICK_START = "quick-start"
+    TOKEN = "token"  # noqa: S105 - a name
+    PLANNED = "planned"
+
+
 class FleetPart(_Part, frozen=True, kw_only=True):
     """The world, and the configuration of the daemon that monitors it.
 
     Attributes:
+        installation: the daemon gets the configuration that users of this kind have. Without it, the configuration
+            lists all regions, pools and repositories, and has the mode ``auto``.
         regions: clusters by region; the gates of the first region are open.
         layout: how scale sets share runner groups; ``active-active`` opens every gate.
         policy: merged into the configuration's ``defaults``.
@@ -63,6 +79,7 @@ class FleetPart(_Part, frozen=True, kw_only=True):
         webhooks: GitHub sends the daemon a webhook for every change of a job.
     """
 
+    installation: InstallationKind | None = None
     regions: dict[str, list[str]] = msgspec.field(default_factory=lambda: dict(DEFAULT_REGIONS))
     pools: list[str] = msgspec.field(default_factory=lambda: ["linux"])
     layout: Layout = Layout.GROUP_PER_CLUSTER
@@ -319,13 +336,16 @@ def world_arguments(fleet: FleetPart) -> dict[str, Any]:
     }
 
 
-def laid_over(base: Mapping[str, Any], fleet: FleetPart, speed: float = 1.0) -> dict[str, Any]:
-    """Return the configuration ``base`` merged with the scenario's settings, their durations divided by ``speed``."""
+def laid_over(base: Mapping[str, Any], fleet: FleetPart, speed: float = 1.0, *, listed: bool = True) -> dict[str, Any]:
+    """Return the configuration ``base`` merged with the scenario's settings, their durations divided by ``speed``.
+
+    Without ``listed``, the local pools are left to discovery.
+    """
     own: dict[str, Any] = {
-        section: _faster(part, speed) if section in _SECTIONS else part for section, part in fleet.config.items()
+        section: faster(part, speed) if section in _SECTIONS else part for section, part in fleet.config.items()
     }
-    implied: dict[str, Any] = {"defaults": _faster(fleet.policy, speed), "pools": {}}
-    for pool, cluster in fleet.local_pools.items():
+    implied: dict[str, Any] = {"defaults": faster(fleet.policy, speed), "pools": {}}
+    for pool, cluster in fleet.local_pools.items() if listed else ():
         group = group_name(cluster, fleet.layout) if fleet.local_pools_share_group else group_name(pool)
         implied["pools"][pool] = {"members": [{"cluster": cluster, "runner_group": group}]}
     if fleet.webhooks:
@@ -341,12 +361,12 @@ def _merged(base: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
     return merged
 
 
-def _faster(part: Any, speed: float) -> Any:
+def faster(part: Any, speed: float) -> Any:
     """Return the part with all its durations divided by ``speed``."""
     if speed == 1.0:
         return part
     if isinstance(part, Mapping):
-        return {key: _faster(value, speed) for key, value in part.items()}
+        return {key: faster(value, speed) for key, value in part.items()}
     if isinstance(part, str):
         try:
             return f"{parse_duration(part) / speed:g}s"
@@ -439,6 +459,10 @@ def _fleet(fleet: FleetPart) -> Iterator[str]:
         ("local_pools", fleet.local_pools.values(), {*fleet.clusters}),
     ):
         yield from (f"fleet.{key}: {name} is not defined in the fleet" for name in written if name not in known)
+    if fleet.installation is InstallationKind.PLANNED and (
+        len(fleet.clusters) < 2 or fleet.layout is Layout.SHARED_GROUP
+    ):
+        yield "fleet.installation: planned requires at least two clusters that don't share a runner group"
     for name in sorted(set(fleet.local_pools) & {*fleet.pools, *fleet.clusters}):
         yield f"fleet.local_pools: the name {name} is already in use"
     for pool, traffic in fleet.traffic.items():

@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 @pytest.mark.parametrize("installation", INSTALLATIONS)
 async def test_only_the_planned_installation_lists_anything_and_acts(tmp_path, installation):
-    rig = RigWithoutForecasts(tmp_path, installation=installation, fleet=FleetPart())
+    rig = RigWithoutForecasts(tmp_path, fleet=FleetPart(installation=installation))
     planned, connections = installation == PLANNED, rig.settings.connections.values()
     assert bool(connections) == (installation != QUICK_START)
     assert any(access.sentinel_repositories for access in connections) == planned

@@ -50,6 +50,7 @@ class ScenarioRig(Rig):
     url: str = "https://github.example/acme"
 
     def __post_init__(self) -> None:
+        self.installation = self.installation or self.fleet.installation or ""
         asked = world_arguments(self.fleet)
         self.regions, self.pools, self.layout = asked.pop("regions"), asked.pop("pools"), asked.pop("layout")
         self.interval, self.duration = asked.pop("interval"), asked.pop("duration")
@@ -70,7 +71,7 @@ class ScenarioRig(Rig):
         self.daemon.webhooks["acme"].take(delivery, body)
 
     def document(self) -> Mapping[str, object]:
-        return laid_over(super().document(), self.fleet)
+        return laid_over(super().document(), self.fleet, listed=not self.installation)
 
     def doubled(self) -> None:
         """A second daemon on the same store, which is not the leader."""

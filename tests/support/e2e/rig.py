@@ -17,6 +17,7 @@ from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.daemon.daemon import Daemon
 from monitor.demo.environment import pool_section
+from monitor.demo.installations import token_of
 from monitor.model.ports import Lease, Store
 from monitor.model.settings import Settings
 from monitor.model.status import Status
@@ -125,7 +126,7 @@ class Rig:
         self.world: World = build_world(self.clock.now, **self._world_arguments())
         self.clock.moved.append(self.world.step)
         self.proxy = GitHubProxy(github_app(self.world))
-        (self.folder / "token").write_text(installations.token_of(self.installation, self.world))
+        (self.folder / "token").write_text(token_of(self.installation, self.world))
         self.witness = Witness(self.clock.now)
         self.settings: Settings = parse(json.dumps(self.document()), str(self.folder / "config.yaml"))
         # Crash safety of the store's file has its own tests. This store is in memory, and outlives every daemon.
@@ -153,7 +154,7 @@ class Rig:
         return base
 
     def _installed(self) -> dict[str, object]:
-        document = installations.configuration(self.installation, START, self._world_arguments())
+        document = installations.configuration(self.installation, self._world_arguments())
         sections: Any = receivers(self.folder)
         sections["notify"]["slack"]["digest"] = installations.DIGEST
         sections["alertmanager"] |= document["alertmanager"]

@@ -17,13 +17,14 @@ from unittest import mock
 import pytest
 import yaml
 from support.cli.site import CommandResult
-from support.e2e.installations import PLANNED, kubeconfig
+from support.e2e.installations import PLANNED
 from support.e2e.rig import Rig
 
 from monitor.cli import submit
 from monitor.cli.main import main
 from monitor.config import load
 from monitor.daemon.daemon import Daemon
+from monitor.demo.installations import kubeconfig
 from monitor.store.lock import FileLease
 from monitor.store.sqlite import SqliteStore
 from monitor.system.paths import generated_config
