@@ -94,7 +94,8 @@ from the leader's. The [recording rules](alerts.md#arc-monitor-recorded) select 
 
 A *member* is a pool's scale set in one cluster. Each replica exports at most
 `30 * members + 16 * pools + 12 * clusters + 500` series, and usually far fewer. For 100 clusters and 2,500 pools with
-two members each, that is at most 191,700. The number of jobs, runners and repositories has no effect.
+two members each, that is at most 191,700. The number of jobs, runners and repositories has no effect, unless
+[`web.job_metrics`](history.md#cpu-and-memory-by-workflow) adds up to 10,000 series.
 """
 ALERTS_HEAD = f"""\
 # Alerts
@@ -240,7 +241,8 @@ incidents, and needs only one cluster and no GitHub token.
 ## Panels and queries
 
 A test runs the demo against a real Prometheus, followed by a drill, a drain, a pause, a GitHub incident and a loss of
-visibility. It runs every query below during the listed stage, and fails if a query returns no data.
+visibility. It runs every query below during the listed stage, and fails if a query returns no data. Queries that need
+the metrics of ARC or the kubelets have tests of their own.
 """
 SCENARIO_FOLDERS = {
     "catalogue": ("Failure catalogue", "One file for each known kind of failure."),
