@@ -10,7 +10,7 @@ from monitor.model.text import MINUTE
 from monitor.model.verdict import Severity, SubjectKind
 from monitor.notify.alert import Alert, identity_of, lasts
 from monitor.notify.chores import of_chore
-from monitor.records.alert_names import JOBS_STRANDED, NOTIFY_FAILING, SWITCH_PROPOSED
+from monitor.records.alert_names import JOBS_STRANDED, NOTIFY_FAILING, OF_FINDINGS, SWITCH_PROPOSED
 from monitor.records.muting import is_muted
 
 HELD_FOR = 15 * MINUTE
@@ -21,8 +21,8 @@ LONGEST_WAIT = 30 * MINUTE
 
 _AT_ONCE = frozenset({SWITCH_PROPOSED, NOTIFY_FAILING})
 
-_DUPLICATE = "DuplicateScaleSet"
-"""Jobs run meanwhile, but its listener has no session, and the operator has usually just installed it."""
+_CONFLICTS = frozenset(OF_FINDINGS["ArcMonitorSessionConflict"]) - {"StaleSession"}
+"""The 409s that don't end by themselves. Jobs may run meanwhile, but the obvious fix deletes their scale set."""
 
 _UNROUTABLE = "JobsUnroutable"
 
@@ -76,7 +76,7 @@ def _names(alert: Alert) -> list[object]:
 def _cannot_wait(alert: Alert, status: Status) -> bool:
     """Return whether an alert has to be sent now."""
     labels = alert.labels
-    if alert.severity is Severity.PAGE or labels["alertname"] in _AT_ONCE or labels.get("code") == _DUPLICATE:
+    if alert.severity is Severity.PAGE or labels["alertname"] in _AT_ONCE or labels.get("code") in _CONFLICTS:
         return True
     if "switch" in labels or labels.get("kind") == SwitchKind.FAILOVER:
         return True

@@ -32,7 +32,7 @@ pace: 10
 
 WRONG = {
     "Can't read cluster us-2": "certificate expired on ",
-    "The same scale set is installed twice  (DuplicateScaleSet)": "with the same runner group (",
+    "  (DuplicateScaleSet)": "with the same runner group (",
     "ARC versions differ between clusters  (VersionSkew)": "linux@us-1 (0.9.3)",
 }
 

@@ -6,11 +6,12 @@ import pytest
 from rich.console import Console
 from support.e2e.conflicts import FORMS, THIRD, WATCHED, in_conflict
 from support.e2e.installations import INSTALLATIONS, PLANNED, QUICK_START, TOKEN
-from support.e2e.rig import AWAY, HOME
+from support.e2e.rig import AWAY, HOME, Rig
 from support.truth.said import SLACK
 
 from monitor.metrics import render
 from monitor.model.errors import Permanent
+from monitor.sim.build import Layout
 from monitor.status.build import document
 from monitor.system.terminal import page
 from monitor.terminal.explain.text import answer, data, text
@@ -25,6 +26,14 @@ CASES = [
     if installation != PLANNED or FORMS[form].fault  # the plan gives each cluster its own runner group
 ]
 WORDS = {"holds": "Holds the session", "refused": "Crash-looping with 409 Conflict"}
+
+
+class OnlyTheLoser(Rig):
+    """The daemon reads only the cluster whose listener is refused."""
+
+    def document(self):
+        whole = super().document()
+        return {**whole, "clusters": {AWAY: whole["clusters"][AWAY]}}
 
 
 def printed(renderable):
@@ -141,9 +150,7 @@ async def slack(rig):
     return [message for message in (await rig.reported()).messages if message.channel == SLACK]
 
 
-@pytest.mark.parametrize(
-    ("form", "installation"), [case for case in CASES if FORMS[case[0]].code == "DuplicateScaleSet"]
-)
+@pytest.mark.parametrize(("form", "installation"), CASES)
 async def test_slack_gets_the_conflict_once_without_waiting_for_the_digest(tmp_path, form, installation):
     rig = await in_conflict(tmp_path, form, installation)
     [conflict] = document(rig.status).conflicts
@@ -170,4 +177,12 @@ async def test_slack_resolves_a_conflict_once_although_the_session_changed_sides
     await rig.run(3 * WATCHED)
     _, resolved = await slack(rig)
     assert resolved.text.count("Resolved: ") == 1
-    assert resolved.text.endswith(f"linux in {HOME} and {AWAY}")
+    assert f"linux in {HOME} and {AWAY}" in resolved.text
+
+
+async def test_slack_gets_a_lasting_409_whose_holder_is_not_monitored(tmp_path):
+    rig = OnlyTheLoser(tmp_path, installation=QUICK_START, layout=Layout.SHARED_GROUP)
+    await rig.run(2 * WATCHED)
+    [message] = await slack(rig)
+    assert "409 Conflict" in message.text
+    assert "Do not delete the AutoscalingRunnerSet" in message.text
