@@ -7,7 +7,7 @@ from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
 from monitor.model.text import MINUTE
-from monitor.model.verdict import Severity, SubjectKind
+from monitor.model.verdict import Health, Severity, SubjectKind
 from monitor.notify.alert import Alert, identity_of, lasts
 from monitor.notify.chores import of_chore
 from monitor.records.alert_names import JOBS_STRANDED, NOTIFY_FAILING, OF_FINDINGS, SWITCH_PROPOSED
@@ -88,6 +88,11 @@ def _cannot_wait(alert: Alert, status: Status) -> bool:
     if labels.get("code") == _UNROUTABLE:
         # The pool works, and their workflow or repository has to change. That is work for the checklist at first.
         return status.at - alert.since >= LONGEST_WAIT
+    if labels.get("kind") == SubjectKind.GITHUB:
+        # Each good reading in between shows the queue, and jobs that wait in it open an incident.
+        verdict = status.assessment.github(labels["subject"])
+        if verdict.seen is Health.HEALTHY or not _has_waited(verdict.seen_since, status):
+            return False
     stuck = labels["alertname"] == JOBS_STRANDED
     return _has_waited(max(alert.since, 0.0 if stuck else _last_start(_pools(alert, status), status)), status)
 
