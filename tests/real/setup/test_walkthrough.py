@@ -79,6 +79,7 @@ async def assert_config_init_agrees(site):
                 "canary_workflow",
             ):
                 entry.pop(key, None)
+    assert found.pop("store")["sqlite"] == str(site.plan / planned.pop("store")["sqlite"])  # it keeps the history
     # An example, and no recommendation.
     assert found.pop("notify") == {"slack": {"url_file": "slack-url", "digest": "09:00 UTC"}}
     assert found == planned
