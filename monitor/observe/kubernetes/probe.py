@@ -267,6 +267,8 @@ class KubernetesProbe:
             story = group.create_task(self._listener_history(reader, listeners, pods, suspects))
         starts, examined, log_gaps = story.result()
         runners = reading.result()
+        if examined is not None:
+            self._runners.see_listeners(examined)
         parts = (
             pods.result(),
             listeners.result(),

@@ -36,6 +36,9 @@ _NAMED_WITHIN = 10.0
 _DEMAND_FALLS_WITHIN = 60.0
 """Seconds after the end of a job in which the listener asks for fewer runners."""
 
+_STARTS_WITHIN = 30.0
+"""Seconds after which a runner is past the errors that end it at its start."""
+
 
 @dataclass(slots=True)
 class _Unnamed:
@@ -141,6 +144,16 @@ class ScaleSetHistory:
             elif wanted < unnamed.runners or (names_missed and (self.started_at or 0.0) > unnamed.started_at):
                 unnamed.ran_job = True
                 self._started(name, unnamed.started_at)
+
+    def see_listener(self, running_since: float | None) -> None:
+        """Take for jobs the runners that ran for a while when no listener could name a job or lower the demand.
+
+        That is enough for the job log. It is no start, because a broken network stops both the listener and runners.
+        """
+        for unnamed in self._unnamed.values():
+            unheard = running_since is None or running_since > unnamed.started_at
+            if unheard and unnamed.exited_at - unnamed.started_at >= _STARTS_WITHIN:
+                unnamed.ran_job = True
 
     def hold(self, runner: str, job: EndedJob) -> None:
         """Keep the row of a runner that has ended without a named job, in case it turns out to have run one."""

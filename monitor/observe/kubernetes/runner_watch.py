@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from monitor.model.errors import Transient
 from monitor.model.fleet import Timing
 from monitor.model.github import Run
-from monitor.model.kubernetes import GitHubRunners, RunnerJobs, RunnerSet, RunnerTrouble
+from monitor.model.kubernetes import GitHubRunners, ListenerPod, RunnerJobs, RunnerSet, RunnerTrouble
 from monitor.model.losses import RunnerEnds
 from monitor.model.pipeline import RunnerCensus
 from monitor.model.ports import Clock
@@ -97,6 +97,13 @@ class RunnerWatch:
             return RunnerReading(Part.missing("runner_sets", failure), ends=ends)
         gaps = (failure.gap(PART),) if failure and in_use else gaps
         return RunnerReading(replace(sets, items=_without_runners(sets.items)), ends=ends, gaps=gaps)
+
+    def see_listeners(self, pods: Sequence[ListenerPod]) -> None:
+        """Note which scale sets have a running listener. Only that writes a job's name into its runner."""
+        running = {(pod.scale_set_namespace, pod.scale_set_name): pod.running_since for pod in pods if pod.runs}
+        for feed in self.feeds:
+            for key, history in feed.records.histories.items():
+                history.see_listener(running.get(key))
 
     async def runs(self, reader: Reader) -> RunsAtWork:
         """Return the runs that have a job on a runner. The cluster knows nothing of a job that has no runner yet.

@@ -1,9 +1,9 @@
 """The record of each runner: how it counts, what is a start, and what is a job."""
 
 import pytest
-from support.kubernetes.objects import CREATED_AT, ephemeral_runner, runner_pod
+from support.kubernetes.objects import CREATED_AT, ephemeral_runner, listing, runner_pod
 from support.kubernetes.runners import JOB, Runners, created, exited, stamp, waiting
-from support.kubernetes.scripted import EPHEMERAL_RUNNERS, POLLED_AT, refusal
+from support.kubernetes.scripted import EPHEMERAL_RUNNERS, PODS, POLLED_AT, refusal
 
 from monitor.model.errors import Transient
 
@@ -150,3 +150,18 @@ async def test_nothing_is_kept_of_runners_that_are_gone(watched):
     await watched.poll(6)
     assert watched.probe.jobs.unfinished() == {}
     assert [len(feed.records) for feed in watched.probe._runners.feeds] == [0]
+
+
+@pytest.mark.parametrize(("listener_runs", "ran_for", "logged"), [(False, 60, ["a"]), (False, 5, []), (True, 60, [])])
+async def test_long_run_without_a_listener_is_logged_as_a_job_but_is_no_start(watched, listener_runs, ran_for, logged):
+    if not listener_runs:
+        watched.cluster.replies[PODS] = listing("PodList")
+    began = watched.clock.at - ran_for
+    runner = created(ephemeral_runner("a"), began)
+    await watched.send(runner, runner_pod("a", {"running": {"startedAt": stamp(began)}}))
+    ended = runner_pod("a", {"terminated": {"exitCode": 0, "startedAt": stamp(began), "finishedAt": stamp(NOW)}})
+    await watched.send(ended)
+    await watched.send(runner, ended, deleted=True)
+    seen = await watched.poll(2)
+    assert [job.row.runner for job in watched.probe.jobs.take_ended()] == logged
+    assert seen.runner_jobs[0].started_at is None
