@@ -297,9 +297,9 @@ class Outages:
 
     def _gets_no_jobs(self, member: MemberView) -> bool:
         """Return whether jobs are queued although the cluster does everything that is requested of it."""
-        flow = self._view.flows[member.name]
-        only_github = flow.backlog is not None and flow.backlog.source is Path.GITHUB
-        return only_github and self._view.service[member.name] in {Service.STALLED, Service.SLOW}
+        backlog = self._view.flows[member.name].backlog
+        has_runners = backlog is not None and (backlog.source is Path.GITHUB or backlog.jobless)
+        return has_runners and self._view.service[member.name] in {Service.STALLED, Service.SLOW}
 
     @cached_property
     def _clusters(self) -> tuple[set[str], set[str]]:
