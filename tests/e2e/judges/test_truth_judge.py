@@ -6,7 +6,7 @@ import pytest
 from msgspec import structs
 from support.harm.judge import Wait
 from support.truth import counts, outages, queue_times
-from support.truth.happened import ActualEvents, Fault
+from support.truth.happened import ActualEvents, Fault, Queue
 from support.truth.judge import contradictions
 from support.truth.said import Page, QueueTimes, Reported, Statement
 
@@ -87,3 +87,9 @@ def test_percentile_must_be_within_one_bucket() -> None:
 def test_healthy_headline_without_data_is_a_contradiction() -> None:
     [found] = contradictions(said(), replace(HAPPENED, faults=[Fault("api_unreachable", frozenset(), 1500.0)]), CHECKS)
     assert found.startswith("healthy without data")
+
+
+@pytest.mark.parametrize(("cancelled_at", "most"), [(99.9, 1), (100.0, 2)])
+def test_job_that_is_cancelled_as_another_arrives_was_queued_with_it(cancelled_at, most):
+    queue = Queue([Wait("linux", 0.0, cancelled_at), Wait("linux", 100.0, 200.0)])
+    assert (queue.most(50.0, 100.0), queue.most(101.0, 150.0)) == (most, 1)

@@ -79,7 +79,11 @@ class Queue:
 
     def most(self, since: float, until: float) -> int:
         begins = self._begins[bisect_left(self._begins, since) : bisect_right(self._begins, until)]
-        return max(map(self.at, (since, *begins)))
+        return max((self.at(since), *map(self._on_arrival, begins)))
+
+    def _on_arrival(self, time: float) -> int:
+        """Count before the jobs leave that do so at the same instant: the daemon reads a queue, and then cancels."""
+        return bisect_right(self._begins, time) - bisect_left(self._ends, time)
 
 
 @dataclass(frozen=True)
