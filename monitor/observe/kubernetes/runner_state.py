@@ -112,10 +112,11 @@ def _not_running(runner: EphemeralRunner, pod: RunnerPod, github: GitHubRunners,
         if now - since < SHORT:
             return RunnerState(PENDING, Step.RUNNING, since, POD_FAILED if pod.failure else "", pod.failure)
         return RunnerState(PENDING, None, since, DEAD_CONTAINER, pod.failure, stopped=True)
-    step, since = (Step.RUNNING, pod.scheduled_at or pod.created_at) if pod.node else (Step.SCHEDULED, pod.created_at)
+    step = Step.RUNNING if pod.node else Step.SCHEDULED
+    since = (pod.scheduled_at if pod.node else None) or pod.created_at or now
     if runner.failures and pod.reason in {"", CREATING} and now - (pod.created_at or now) < _BACKOFF:
-        return RunnerState(PENDING, step, since or now, POD_FAILED, _failures(runner))
-    return RunnerState(PENDING, step, since or now, pod.reason, pod.message)
+        return RunnerState(PENDING, step, since, POD_FAILED, _failures(runner))
+    return RunnerState(PENDING, step, since, pod.reason, pod.message)
 
 
 def _failures(runner: EphemeralRunner) -> str:

@@ -165,7 +165,8 @@ class TroubleReader:
 
 def _stuck_pods(runners: ScaleSetRunners) -> list[StuckPod]:
     history, pods = runners.history, []
-    for runner, state in runners.not_running():
+    # Crashing runners all get the same age below. The really oldest has the most Events, so it must come first.
+    for runner, state in sorted(runners.not_running(), key=lambda pair: pair[0].created_at):
         if state.reason == POD_FAILED:
             # ARC replaces runners that keep crashing, but their problem is as old as the first of them.
             since = min(runner.created_at, history.failing_since)

@@ -394,7 +394,10 @@ async def test_pods_that_the_kubelet_rejected_are_named(field):  # ARC#3821
     site.start("pods_rejected", pods=3)
     told = await site.told(20)
     told.all_say("OutOfcpu|enough resource")
-    names_all(told, [runner for runner in site.arc.runners() if runner.rejected])
+    rejected = [runner for runner in site.arc.runners() if runner.rejected]
+    # The third is rejected after the page was sent, and a runner more is no reason for another one.
+    names_all(told, rejected[:2])
+    assert rejected[2].name in told.check
     told.none_says("hasn't created|quota")
     told.queue_times_are_true()
     told.never_resolved()

@@ -72,7 +72,7 @@ def pipeline(rig):
 @pytest.mark.parametrize("watched", [True, False])
 async def test_three_stuck_runners_are_seen_among_many_that_work(watched, tmp_path, monkeypatch, logs_read):
     if not watched:
-        monkeypatch.setattr(runner_watch.RunnerWatch, "current", False)
+        monkeypatch.setattr(runner_watch, "MOST_NAMESPACES", 0)
     rig = await one_cluster(tmp_path, interval=15.0, duration=120.0)
     assert (pipeline(rig).gap, logs_read) == (None, [])
     stuck = never_connect(monkeypatch, 3)

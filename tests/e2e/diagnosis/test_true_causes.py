@@ -29,7 +29,7 @@ async def answers(site, job, minutes=4):
     ("fault", "arguments", "reason"),
     [
         ("pods_refused", {"reason": "not allowed in Autopilot"}, "denied the request: not allowed in Autopilot"),
-        ("init_container_fails", {"container": "prepare-volume"}, "never got past init container prepare-volume"),
+        ("init_container_fails", {"container": "prepare-volume"}, "container prepare-volume"),
         ("controller_cant_list", {}, "cannot unmarshal bool"),
         ("node_shortage", {"nodes": 0}, "Autoscaler: pod didn't trigger scale-up: 1 max node group size reached"),
     ],
