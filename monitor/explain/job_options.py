@@ -345,7 +345,7 @@ def controller_log(installed: InstalledScaleSet, introduction: str) -> tuple[str
     if (controller := installed.controller) is None:
         return ("Ask the platform team to check the log of the ARC controller.",)
     where = f"{installed.kubectl} -n {quoted(controller.namespace)}"
-    return introduction, f"{where} logs deployment/{quoted(controller.name)} --tail=100"
+    return introduction, f"{where} logs deployment/{quoted(controller.name)} --since=20m"
 
 
 def installed_in(
