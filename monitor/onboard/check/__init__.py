@@ -15,7 +15,7 @@ from monitor.decide.situation import Situation, observed
 from monitor.model.fleet import Mode
 from monitor.model.shortfall import Shortfall
 from monitor.model.status import TakeoverOutcome
-from monitor.model.verdict import GateState
+from monitor.model.verdict import GateState, Health
 from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows, without_token_rows
 from monitor.onboard.check.coverage import coverage_rows
 from monitor.onboard.check.jobs import job_rows
@@ -81,7 +81,9 @@ def _failover(present: Present, shortfalls: Mapping[str, Shortfall]) -> Iterator
     Stored state, such as a pause or a fence, is not available here.
     """
     fleet, assessment = present.fleet, present.assessment
-    read = all(assessment.gates[member.name] is not GateState.UNKNOWN for member in fleet.members)
+    # Without a token, a running job shows that a gate is open, but no switch could be made.
+    has_github = all(assessment.github(pool.connection).seen is not Health.BLIND for pool in fleet.pools.values())
+    read = has_github and all(assessment.gates[member.name] is not GateState.UNKNOWN for member in fleet.members)
     states = {name: observed(pool, assessment.gates) for name, pool in fleet.pools.items()} if read else None
     found = obstacles(fleet, states, assessment.unmanaged)
     together = {name: str(group) for group in groups(fleet, assessment.unmanaged) for name in group.pools}
