@@ -101,9 +101,10 @@ def locate(
         holding = candidate.holding
         verdicts[holding.name] = stranding(job, holding, candidate.others, queue_age, now, own, delays)
     first = {verdict.state: name for name, verdict in reversed(verdicts.items())}
+    suspect = first.get(StrandingState.UNDECIDED, "")
     for decisive, state in _DECISIVE.items():
         if decisive in first:
-            return Location(state, first[decisive], verdicts=verdicts)
+            return Location(state, first[decisive], suspect if decisive is StrandingState.PROBABLY else "", verdicts)
     serving = [candidate for candidate in candidates if candidate.holding.serves]
     if job.status != "queued":
         location = Location(_BY_STATUS.get(job.status, JobState.HELD))
@@ -112,7 +113,7 @@ def locate(
     else:
         possible = [one for one in serving if verdicts[one.holding.name].state is not StrandingState.GHOST]
         location = _in_queue(possible, now - position.queued_at)
-    return replace(location, suspect=first.get(StrandingState.UNDECIDED, ""), verdicts=verdicts)
+    return replace(location, suspect=suspect, verdicts=verdicts)
 
 
 def _precedence(candidate: Candidate) -> tuple[bool, bool]:

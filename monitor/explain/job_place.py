@@ -111,8 +111,13 @@ class _Queued:
             blocked = holder in admitted and all(other.condition is Condition.FAILED for other in admitted)
             place = self._waiting(holder) if holder and blocked else self._stranded(location, holder)
             alone = sum(one.state in _STRANDING for one in location.verdicts.values()) == 1
-            return replace(place, state=JobState.STRANDED, certain=place.certain and alone)
+            place = replace(place, state=JobState.STRANDED, certain=place.certain and alone)
+            return self._with_suspect(place, location) if blocked else place
         place = replace(self._waiting(holder or admitted[0]), state=location.state, certain=len(admitted) == 1)
+        return self._with_suspect(place, location)
+
+    def _with_suspect(self, place: JobPlace, location: Location) -> JobPlace:
+        """Return the answer with the closed scale set, if there is one, on which the job may be stranded instead."""
         if not location.suspect:
             return place
         suspect = self._named(location.suspect)
