@@ -34,14 +34,14 @@ def publish(here):
 
 FAULTS = [
     # The problem, the job's queue time, the stage, expected words in the answer, and expected words in the next step.
-    ("runners_pending", {"cluster": EU}, 60, "blocked", "pods can't be scheduled", "get pods"),
+    ("runners_pending", {"cluster": EU}, 60, "blocked", "pods can't be scheduled", "describe pod"),
     (
         "runners_pending",
         {"cluster": EU, "reason": "ImagePullBackOff"},
         60,
         "blocked",
         "image pull failed",
-        "get pods",
+        "describe pod",
     ),
     (
         "runner_quota",
@@ -51,7 +51,7 @@ FAULTS = [
         "is forbidden: exceeded quota",
         "logs deployment/",
     ),
-    ("runners_failing", {"cluster": EU}, 60, "blocked", "pods are crashing at startup", "get ephemeralrunners"),
+    ("runners_failing", {"cluster": EU}, 60, "blocked", "runners keep exiting without a job", "logs -l"),
     ("max_runners_zero", {"cluster": EU, "scale_set": "linux"}, 60, "blocked", "maxRunners is 0", "raise maxRunners"),
     ("controller_down", {"cluster": EU}, 60, "blocked", "controller", "kubectl --context eu"),
     ("bad_credentials", {"cluster": EU}, 200, "blocked", "linux in cluster eu can't run jobs", ""),
@@ -250,7 +250,7 @@ async def test_unreachable_cluster_may_have_the_job(tmp_path):
     job = here.queue()
     here.wait(400)
     place = await here.ask(job)
-    assert (place.stage, place.stuck, place.certain) == ("blocked", True, False)
+    assert (place.stage, place.stuck, place.certain) == ("blocked", True, False), here.text
     assert "from linux in cluster us" in place.sentence, "it was queued after eu was lost, and is in us"
     assert "may instead be stranded on cluster eu, which is down" in place.sentence
 

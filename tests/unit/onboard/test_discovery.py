@@ -51,7 +51,7 @@ pytestmark = pytest.mark.anyio
             {"fault": "orphan_listener", "cluster": EU, "scale_set": "linux"},
             "Orphaned listener is competing for the session",
         ),
-        ({"fault": "runners_pending", "cluster": EU}, "Runners aren't starting: pods can't be scheduled"),
+        ({"fault": "runners_pending", "cluster": EU}, "Runners aren't starting (pods can't be scheduled)"),
     ],
     ids=["healthy", "no controller", "an orphaned listener", "runners that do not start"],
 )
