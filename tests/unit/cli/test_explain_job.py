@@ -251,7 +251,7 @@ async def test_unreachable_cluster_may_have_the_job(tmp_path):
     here.wait(400)
     place = await here.ask(job)
     assert (place.stage, place.stuck, place.certain) == ("blocked", True, False), here.text
-    assert "from linux in cluster us" in place.sentence, "it was queued after eu was lost, and is in us"
+    assert "because linux in cluster us" in place.sentence, "it was queued after eu was lost, and is in us"
     assert "may instead be stranded on cluster eu, which is down" in place.sentence
 
 
