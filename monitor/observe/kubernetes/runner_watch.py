@@ -111,6 +111,9 @@ class RunnerWatch:
         Raises:
             Transient: they can't be read completely.
         """
+        # Runs are cancelled on this answer, and a connection that was silently dropped looks like a quiet one.
+        for feed in self.feeds:
+            await feed.runners.reconnect_if_silent(0.0)
         await self._refresh(reader, 0.0, patient=True)
         runs: dict[Key, set[Run]] = defaultdict(set)
         for feed in self.feeds:
