@@ -22,7 +22,6 @@ from monitor.onboard.config_text import STORE, ClusterEntry
 from monitor.onboard.discovery import Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery
 from monitor.onboard.names import region_of
-from monitor.store.lock import FileLease
 
 _HEADER = """\
 # Written by 'arc-monitor run', and replaced whenever it starts with --context or --all-contexts.
@@ -41,6 +40,8 @@ async def write_config(
     known = context_names(wanted.kubeconfig)
     if unknown := [context for context in wanted.contexts if context not in known]:
         raise Permanent(f"the kubeconfig has no context {listed(unknown)}; see kubectl config get-contexts")
+    from monitor.store.lock import FileLease  # noqa: PLC0415 - needs Unix, and `demo --list` loads this module anywhere
+
     store = str(path.with_name(STORE))
     lease = FileLease(store)
     if not await lease.acquire():  # that daemon would reload the file, and lose its own clusters
