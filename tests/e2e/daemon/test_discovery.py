@@ -180,7 +180,7 @@ async def test_commands_write_nothing_for_a_discovered_pool(tmp_path):
     ]:
         answer = await ask(rig, verb, target, within=MINUTE, **more)
         assert answer.state is RequestState.REFUSED
-        assert "configured pool" in answer.answer
+        assert ("configured pool" if verb is Verb.STRANDED else "only monitors") in answer.answer
     assert landed(rig) == []
     assert await rig.store.pools() == {}
 

@@ -35,7 +35,7 @@ async def with_running_job(folder, lasts=900.0, **changes):
     ("die", "cause"),
     [
         ("lose_node", "node node-1 is not responding"),
-        ("exceed_memory_in_running_pod", "OOMKilled, exit code 137, on node node-1"),
+        ("exceed_memory_in_running_pod", "exited with code 137: OOMKilled, on node node-1"),
     ],
 )
 async def test_job_behind_a_dead_runner_is_shown_as_queued_and_the_printed_command_frees_it(tmp_path, die, cause):
@@ -45,8 +45,9 @@ async def test_job_behind_a_dead_runner_is_shown_as_queued_and_the_printed_comma
     shown = set()
     status = await rig.run(720, watch=lambda status: shown.add(queued(status)))
     assert shown == {0}, "the job of the dead runner is not a queued one"
-    ticket = finding(status, "RunnersLost")
-    assert cause in ticket.evidence[-1].text
+    ticket = finding(status, "SlotsLost")
+    assert cause in ticket.sentence
+    assert "lost its runner" in finding(status, "RunnersLost").sentence
 
     job = rig.world.github.queue_job(rig.world.github.repository("web"), "linux", 60.0)
     status = await rig.run(300)
@@ -81,7 +82,7 @@ async def test_job_that_outlives_its_kubelet_is_neither_queued_nor_called_lost(t
     assert "may have lost its runner" in finding(status, "RunnersLost").sentence
     status = await rig.run(420, watch=lambda status: shown.add(queued(status)))
     assert (job.conclusion, shown, status.records.incidents) == ("success", {0}, ())
-    assert document(status).headline.title == "Node not ready: linux in eu"
+    assert "node node-1 is not responding" in finding(status, "SlotsLost").sentence, "its runner is dead only now"
 
 
 async def test_check_and_explain_name_a_container_that_died_in_a_running_pod(tmp_path, monkeypatch):
@@ -94,6 +95,7 @@ async def test_check_and_explain_name_a_container_that_died_in_a_running_pod(tmp
     job = site.job("linux")
     site.wait(5 * MINUTE)
     place = await site.explain(job)
-    assert (place.stuck, "OOMKilled" in site.text, "delete pod linux-" in place.step[-1]) == (True, True, True)
+    assert (place.stuck, "OOMKilled" in site.text) == (True, True)
+    assert "delete ephemeralrunners linux-" in place.step[-1]
     assert await site.check()
     assert "OOMKilled" in site.text

@@ -303,6 +303,12 @@ class Kubectl:
 
     async def _do_patch(self, context: str, namespace: str, rest: list[str], options: dict[str, str]) -> str:
         ((plural, one),) = self._named(context, namespace, rest, options)
+        if plural == "pods":
+            assert (options["--type"], json.loads(options["-p"])) == ("merge", {"metadata": {"finalizers": None}})
+            self._note("PATCH", plural, one)
+            if one["metadata"].get("finalizers"):
+                self.operators[context].delete(plural, namespace, one["metadata"]["name"])
+            return f"{rest[0]}/{rest[1]} patched"
         assert plural == "ephemeralrunnersets", rest
         assert (options["--type"], json.loads(options["-p"])) == ("merge", {"spec": {"replicas": 0, "patchID": 0}})
         self._note("PATCH", plural, one)

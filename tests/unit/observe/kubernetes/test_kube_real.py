@@ -148,7 +148,8 @@ async def test_why_runners_do_not_run_is_read_from_real_objects(plane: ControlPl
     await asyncio.to_thread(arc.set_runners, "stuck", failed=3, pending=1)
     seen = await poll_until(lambda seen: bool(seen.runner_troubles), plane, tmp_path)
     counts = {each.phase: each.count for each in seen.runner_troubles or () if each.scale_set == "stuck"}
-    assert counts == {"Failed": 3}, "the pending one is too new to have a pod"
+    assert counts["Failed"] == 3
+    assert [each for each in seen.runner_troubles or () if each.phase == "Pending" and each.reason] == [], "too new"
 
 
 async def test_a_runner_is_found_by_its_name_among_real_objects(plane: ControlPlane, arc: Arc, tmp_path: Path) -> None:
