@@ -81,7 +81,9 @@ class User(Rig):
             mock.patch("monitor.daemon.process.serve", _serve),
             mock.patch("monitor.daemon.components.REAL", self.seams()),
             mock.patch("monitor.system.clock.SystemClock", return_value=waiting),
-            mock.patch("monitor.system.log.configure"),
+            # Not ``log.configure`` itself: a module that a command loads now would keep the mock for later tests.
+            mock.patch("structlog.configure"),
+            mock.patch("logging.basicConfig"),
             redirect_stdout(out),
             redirect_stderr(err),
         ):
