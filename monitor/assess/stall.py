@@ -37,7 +37,9 @@ def with_untaken(was: MemberMemory, memory: MemberMemory, requested: int, warm: 
     untaken = max(0, requested - jobs.busy - jobs.interrupted)
     started = memory.started_at != was.started_at
     # Say a job has just started, 5 more are counted, and 5 runners stay idle. Then the count is too high by 5.
-    idle = sum(at - runner.since >= _TAKES_JOB_WITHIN for runner in _idle(memory.census)) - warm
+    # At the first reading the start may be long ago, and says nothing about the runners that have come since.
+    seen_until = min(at, (memory.started_at or at) + _TAKES_JOB_WITHIN)
+    idle = sum(seen_until - runner.since >= _TAKES_JOB_WITHIN for runner in _idle(memory.census)) - warm
     miscounted = min(untaken, max(0, idle) if started else was.miscounted)
     if not (number := min(untaken - miscounted, _MOST_DATED)):
         return replace(memory, untaken=None, miscounted=miscounted)

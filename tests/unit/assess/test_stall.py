@@ -76,3 +76,10 @@ def test_only_jobs_that_arrive_beside_idle_runners_are_counted_as_queued():
 
     flow = play(180, growing).flows[MEMBER]
     assert (flow.waiting, flow.oldest, flow.backlog.doubted) == (2, 120.0, True)
+
+
+def test_start_from_before_the_idle_runners_does_not_show_that_the_count_is_too_high():
+    def stalled_before_the_first_reading(at):
+        return east(at, 3, started_at=START - 900, waiting=idle(3, START - 600))
+
+    assert play(150, stalled_before_the_first_reading).flows[MEMBER].untaken == 3
