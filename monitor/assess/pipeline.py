@@ -40,7 +40,7 @@ _WORDS = {
     Step.SCHEDULED: ("pods can't be scheduled", "been waiting for a node"),
     Step.RUNNING: ("runner containers aren't running", "had a pod but no running runner container"),
     Step.ONLINE: ("runners aren't connecting to GitHub", "been running but offline on GitHub"),
-    Step.BUSY: ("runners aren't getting their jobs", "been idle despite assigned jobs"),
+    Step.BUSY: ("runners stay idle", "been idle despite assigned jobs"),
 }
 """By the step that is not reached: the cause, and what follows "3 runners have"."""
 
