@@ -272,7 +272,7 @@ def exiting_runners_page(here: Installed, page: Callable[[str], str]) -> None:
     here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "exiting", "seconds": 10})
 
     def pages() -> bool:
-        incidents = json.loads(page("/api/v1/incidents"))["incidents"]
+        incidents = json.loads(page("/api/v1/incidents"))
         return any(one["severity"] == "page" and "without a job" in json.dumps(one) for one in incidents)
 
     until(pages, "runners that exit without a job page", 2 * WAITS)
