@@ -4,6 +4,7 @@ import json
 import shlex
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -315,6 +316,8 @@ def test_helm_command_of_the_guide_monitors_a_scale_set_that_is_installed_later(
     with subprocess.Popen(forward, env=guide.environ, stdout=subprocess.PIPE) as forwarding:
         try:
             assert b"Forwarding" in forwarding.stdout.readline()
+            # It prints a line for each connection, and stops forwarding once that pipe is full.
+            threading.Thread(target=forwarding.stdout.read, daemon=True).start()
             until(lambda: "linux@this-cluster" in page("/api/v1/status"), "the first pool is monitored", WAITS)
             here.install("later")
             until(lambda: "later@this-cluster" in page("/api/v1/status"), "the new pool is monitored", WAITS)
