@@ -37,6 +37,7 @@ from monitor.notify.alert import (
 )
 from monitor.notify.delivery import Http, OpenHttp, authorization, credentials, judge, secret, without
 from monitor.notify.receiver import Receipt
+from monitor.records.alert_names import LOUDNESS
 
 BATCH = 200
 ALERTS_PATH = "/api/v2/alerts"
@@ -213,10 +214,18 @@ def _envelope(routing_key: str, action: str, group: Key, escalation: int) -> dic
     return {"routing_key": routing_key, "event_action": action, "dedup_key": dedup_key}
 
 
+def _precedence(update: AlertUpdate) -> tuple[int, float, tuple[int, bool, bool]]:
+    """Return a key that sorts first the alert from which a page is written.
+
+    If incidents share the page, the newest one has caused this event. It leads even if an older one has a remedy.
+    """
+    paged_at = (update.record.paged_at or 0.0) if update.record else 0.0
+    return -LOUDNESS.index(update.alert.severity), -paged_at, urgency(update.alert)
+
+
 def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[str, Any]:
     """Return the event for alerts of one incident, with the description of the most urgent one."""
-    # If incidents share the page, it is the newest one that has caused this event.
-    update = min(same, key=lambda one: (urgency(one.alert), -(one.record.paged_at or 0.0) if one.record else 0.0))
+    update = min(same, key=_precedence)
     alert = update.alert
     alike = [one.alert for one in same if one.alert.title == alert.title]
     escalation = max(one.alert.escalation for one in same)
