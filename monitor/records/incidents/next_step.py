@@ -29,13 +29,22 @@ def _step(status: Status, harms: Sequence[Harm]) -> str:
     decisions = [status.decisions[name] for name in status.decisions if name in names]
     if remedies := [decision for decision in decisions if decision.command]:
         return one_line((joint_remedy(status.fleet, status.pools, remedies) or remedies[0]).remedy)
-    if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
-        return f"No action needed yet. The {kind_name(running.kind)} to {listed(running.target)} is in progress."
-    if step := next(filter(None, map(opening_step, decisions)), ""):
+    running = next((switch for switch in status.running if switch.target and names & {*switch.pools}), None)
+    if running is None and (step := next(filter(None, map(opening_step, decisions)), "")):
         return step
+    # No switch helps a pool that has nowhere to go. It needs a repair, even while the other pools fail over.
+    if left_behind := [harm for harm in harms if not harm.pool.can_fail_over]:
+        return _step_without_switch(left_behind)
+    if running is not None:
+        return f"No action needed yet. The {kind_name(running.kind)} to {listed(running.target)} is in progress."
     wanted = next((one for one in decisions if one.wanted and one.target and not one.needs_operator), None)
     if wanted is not None and status.fleet.pools[wanted.pool].policy.mode is Mode.AUTO:
         return f"No action needed yet. Jobs will move to {listed(wanted.target)} automatically if this continues."
+    return _step_without_switch(harms)
+
+
+def _step_without_switch(harms: Sequence[Harm]) -> str:
+    """Return how to re-run the stranded jobs or investigate the cause, for the pool with the longest queue."""
     first = max(harms, key=lambda harm: len(harm.jobs.waiting))
     left = [job for harm in harms for job in harm.jobs.stranded]
     if any(job.member == first.members[0].name for job in left):

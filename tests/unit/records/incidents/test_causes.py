@@ -3,11 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from support.records.situations import MEMBER, NOW, POOL, Timeline, failing, queue
+from support.records.situations import MEMBER, NOW, POOL, Timeline, deciding, failing, queue, with_pool
 
+from monitor.model.fleet import Mode
 from monitor.model.job_place import JobState
-from monitor.model.verdict import Health
+from monitor.model.verdict import BlockCode, Health
 from monitor.records.incidents.causes import ALL_BUSY, harm_of
+from monitor.records.incidents.next_step import next_step
 
 STANDBY = f"{POOL}@west-1"
 
@@ -35,3 +37,12 @@ def test_next_step_begins_with_the_warning_of_the_cause():
     status = failing(warning="Do not just uninstall one.", hints=("kubectl get pods",))
     incident = Timeline().at(0, status, queue())
     assert incident.next_step == "Do not just uninstall one. To investigate, run: `kubectl get pods`"
+
+
+def test_pool_without_a_standby_needs_a_repair_while_the_others_fail_over():
+    status = deciding(failing(hints=("kubectl get pods",)), BlockCode.NOT_CONFIRMED, target=("west-1",))
+    status = with_pool(status, policy=replace(status.fleet.pools[POOL].policy, mode=Mode.AUTO))
+    moving = harm_of(status, status.fleet.pools[POOL], queue(jobs=5))
+    local = replace(moving, pool=replace(moving.pool, name="arm", members=moving.pool.members[:1]), jobs=queue())
+    assert next_step(status, [moving]).startswith("No action needed yet.")
+    assert next_step(status, [moving, local]) == "To investigate, run: `kubectl get pods`"
