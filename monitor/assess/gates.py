@@ -63,8 +63,9 @@ class Gates:
             observation: the newest one of the gate's GitHub connection; None if it is too old.
         """
         ungated = member.gate.repository and not member.gate.variable
-        if not pool.can_fail_over and (ungated or pool.connection not in self._fleet.connections):
-            # There is no runner group, or it is never read. All jobs of the pool that run at all run here.
+        unread = pool.connection not in self._fleet.connections or _list_is_hidden(member, observation)
+        if not pool.can_fail_over and (ungated or unread):
+            # There is no runner group, or it can't be read. All jobs of the pool that run at all run here.
             return GateState.OPEN, (True, "it is the pool's only cluster")
         match member.gate.strategy:
             case GateStrategy.RUNNER_GROUP_ACCESS:
@@ -87,6 +88,13 @@ class Gates:
 
 
 # Strategy runner-group-access
+
+
+def _list_is_hidden(member: Member, observation: GitHubObservation | None) -> bool:
+    """Return whether an empty access list may only look empty. A queued job that no group admits settles that."""
+    if observation is None or not member.gate.carries_access:
+        return False
+    return observation.lists_may_hide_everything and not any(jobs.count for jobs in observation.without_access.values())
 
 
 def find_group(groups: Mapping[str, RunnerGroup] | None, name: str) -> RunnerGroup | None:

@@ -447,6 +447,8 @@ class GitHubObservation:
             ``job_starts`` as queued.
         repositories: those whose jobs are read. Above, "sentinel repositories" includes the chosen ones.
         canary_starts: by ``scale_set_key``, when the newest canary job started that this process has read.
+        lists_may_hide_everything: these credentials have seen no entry on any access list, and GitHub may leave out
+            the repositories to which they have no access.
     """
 
     connection: str
@@ -478,6 +480,7 @@ class GitHubObservation:
     listed_after_start: Mapping[str, float] = field(default_factory=dict)
     repositories: ReadRepositories | None = None
     canary_starts: Mapping[str, float] = field(default_factory=dict)
+    lists_may_hide_everything: bool = False
 
 
 def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:

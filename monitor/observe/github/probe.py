@@ -387,6 +387,7 @@ class RestProbe:
             canary_starts=self._canary_runs.starts,
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
             repositories=self._choice.reading(),
+            lists_may_hide_everything=self._groups.lists.may_hide_everything,
         )
 
     async def complete(self, labels: FurtherLabels | None = None) -> GitHubObservation:

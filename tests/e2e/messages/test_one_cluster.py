@@ -10,9 +10,10 @@ from support.alerting.receivers import Peer
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 from support.wording.failover import about_failover
 
-from monitor.model.verdict import Severity
+from monitor.demo.installations import token_of
+from monitor.model.verdict import GateState, Severity
 from monitor.notify.collect import alerts_of
-from monitor.records.incidents.paging import severity_of
+from monitor.records.incidents.paging import needs_operator_now, severity_of
 from monitor.sim.build import Layout, group_name
 from monitor.status.build import document
 from monitor.system.terminal import page
@@ -127,3 +128,25 @@ async def test_runner_group_that_admits_no_repository_pages_in_plain_words(tmp_p
     assert finding.severity is Severity.PAGE
     assert finding.sentence == f"New linux jobs can't start, because runner group {group.name} admits no jobs."
     assert about_failover("\n".join(finding.hints)) == []
+
+
+@pytest.mark.parametrize("replaces_a_token", [False, True])
+async def test_token_that_sees_no_repository_does_not_make_the_runner_group_look_empty(tmp_path, replaces_a_token):
+    rig = OneCluster(tmp_path, installation="" if replaces_a_token else "token")
+    if replaces_a_token:
+        await rig.run(SETTLED)
+        del rig.world.github.tokens[rig.world.github.token]
+    (tmp_path / "token").write_text(token_of("token", rig.world))
+    rig.world.github.select_repositories()
+    status = await rig.run(SETTLED)
+    assert not needs_operator_now(status)
+    assert status.assessment.gates[f"linux@{HOME}"] is GateState.OPEN
+
+
+async def test_limited_token_still_reports_a_runner_group_that_it_saw_being_emptied(tmp_path):
+    rig = OneCluster(tmp_path, installation="token")
+    await rig.run(SETTLED)
+    github = rig.world.github
+    github.change_group(replace(github.groups.named(group_name(HOME, rig.layout)), repositories=frozenset()))
+    status = await rig.run(120, until=rig.found("GateNotAsDesired"))
+    assert rig.found("GateNotAsDesired")(status).severity is Severity.PAGE

@@ -155,6 +155,9 @@ class AccessListReader:
         clock: current time.
         timing: allowed age of access lists.
         enterprise: whether the groups list organisations.
+
+    Attributes:
+        may_hide_everything: the credentials have seen no entry on any list, and may be limited to other repositories.
     """
 
     def __init__(
@@ -167,6 +170,8 @@ class AccessListReader:
         self._enterprise = enterprise
         self._checks, self._allowance = Allowance(ACCESS_LISTS), Allowance(LONG_ACCESS_LISTS)
         self._watched: dict[int, _Watched] = {}
+        self._entries_seen_by = ""
+        self.may_hide_everything = False
 
     async def read(self, groups: Iterable[RunnerGroup], part: Part) -> dict[int, tuple[Repository, ...]]:
         """Return access lists by group id; a list that could not be read is missing, and a gap names its group."""
@@ -229,11 +234,21 @@ class AccessListReader:
             memory.pages[group.id] = count
             if self._begin_or_continue(group.id, first.data):
                 await self._read_more(group, pages, count, part)
+        await self._check_for_hidden_entries(first.data.total_count)
         known = self._known(group.id)
         if known is not None and len(known.private) > MOST_SELECTED:
             # Check now: a resumed switch may read only a short list, which can't prove unfiltered access.
             with suppress(Transient):
                 await sees_whole(self._client, known.private)
+
+    async def _check_for_hidden_entries(self, entries: int) -> None:
+        """Update ``may_hide_everything`` after a list with this number of entries was read."""
+        identity = await self._client.identity()
+        if entries:
+            self._entries_seen_by = identity
+        trusted = self._enterprise or self._entries_seen_by == identity or await sees_whole(self._client, frozenset())
+        # Lists are read side by side, so another one may have shown an entry meanwhile.
+        self.may_hide_everything = not trusted and self._entries_seen_by != identity
 
     def _begin_or_continue(self, group_id: int, first: Any) -> bool:
         """Return whether further pages of a long list are to be read now."""
