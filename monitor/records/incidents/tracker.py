@@ -65,10 +65,15 @@ _DELAYED = WAITS.index(DELAYED_AFTER) + 1
 
 @dataclass(slots=True)
 class _Seen:
-    """What this process has seen of one incident. After a restart, the stored numbers stand until it has seen more."""
+    """What this process has seen of one incident. After a restart, the stored numbers stand until it has seen more.
+
+    Attributes:
+        earlier_reruns: those that an earlier process has counted and finished; None before the first cycle.
+    """
 
     started_late: int = 0
     reruns: set[Run] = field(default_factory=set)
+    earlier_reruns: int | None = None
 
 
 class IncidentTracker:
@@ -213,6 +218,9 @@ class IncidentTracker:
         seen.started_late += sum(_started_late(name, step) for name in pools)
         names = {member.name for member in members}
         seen.reruns.update(owed.run.key for owed in status.owed if owed.run.queued and names & {*owed.run.members})
+        if seen.earlier_reruns is None:
+            # A re-run that is still in progress may be in the stored count already.
+            seen.earlier_reruns = max(before.reruns - len(seen.reruns), 0)
         lost = before.lost
         for harm in harms:
             lost = add_known(lost, _failed_by_cause(harm, step))
@@ -235,7 +243,7 @@ class IncidentTracker:
             stranded=sum(len(harm.jobs.stranded) for harm in harms),
             queued_in=tuple(sorted({job.cluster for job in waiting})),
             runners_lost=runners_lost,
-            reruns=max(before.reruns, len(seen.reruns)),
+            reruns=max(before.reruns, seen.earlier_reruns + len(seen.reruns)),
         )
 
     def _keep(self, incident: JobIncident) -> None:

@@ -72,3 +72,8 @@ class Timeline:
         self._tracker.update(status, by_pool, CycleSamples(5, {}, {}))
         self.status = replace(status, records=replace(status.records, incidents=self._tracker.incidents, jobs=by_pool))
         return self._tracker.incidents[-1]
+
+    def restart(self) -> None:
+        """Continue with a new tracker, which knows only the stored incidents."""
+        stored, self._tracker = self._tracker.incidents, IncidentTracker()
+        self._tracker.restore(stored, keep_own=False)
