@@ -250,8 +250,12 @@ class Kubectl:
             return "".join([await self._do_logs(context, namespace, [pod["metadata"]["name"]], tail) for pod in pods])
         (name,) = rest
         if name.startswith("deployment/"):
-            self._one(context, "deployments", namespace, name.partition("/")[2])
-            return "INFO Ephemeral runner counts"
+            deployment = self._one(context, "deployments", namespace, name.partition("/")[2])
+            selector = ",".join(map("=".join, deployment["spec"]["selector"]["matchLabels"].items()))
+            pods = self._list(context, "pods", namespace, {"-l": selector})
+            if not pods:
+                raise Failed("error: timed out waiting for the condition")
+            name = pods[0]["metadata"]["name"]
         params = {"timestamps": options.get("--timestamps", ""), "tailLines": options.get("--tail", "")}
         return self._answer(context, f"{self._path('pods', namespace)}/{name}/log", params).decode()
 
