@@ -250,7 +250,10 @@ def is_resolution(slack_text: str) -> bool:
 
 def _all_resolved(came: Mapping[str, list[Any]]) -> bool:
     """Return whether Slack's newest message is a resolution, and the webhook has got one for every alert."""
-    newest = {alert["fingerprint"]: alert["status"] for body in came["/webhook"] for alert in body["alerts"]}
+    alerts = (alert for body in came["/webhook"] for alert in body["alerts"])
+    # One peer hangs for the whole story, so the ticket about it never ends.
+    ending = (alert for alert in alerts if alert["labels"]["alertname"] != "ArcMonitorNotifyFailing")
+    newest = {alert["fingerprint"]: alert["status"] for alert in ending}
     return is_resolution(came["/slack"][-1]["text"]) and "firing" not in newest.values()
 
 
