@@ -23,7 +23,7 @@ RUN python -m pip wheel --no-build-isolation --no-deps --no-index --wheel-dir di
     /opt/arc-monitor/bin/python -m compileall -q /opt/arc-monitor/lib
 
 FROM ${PYTHON_IMAGE}
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="arc-monitor" \
       org.opencontainers.image.description="Multi-cluster health monitor and failover daemon for GitHub Actions Runner Controller" \

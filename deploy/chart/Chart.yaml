@@ -2,8 +2,8 @@ apiVersion: v2
 name: arc-monitor
 description: Multi-cluster health monitor and failover daemon for GitHub Actions Runner Controller (ARC)
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 kubeVersion: ">=1.27.0-0"
 home: https://github.com/arc-monitor/arc-monitor
 sources: [https://github.com/arc-monitor/arc-monitor]

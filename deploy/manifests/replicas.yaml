@@ -17,7 +17,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -48,7 +48,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   maxUnavailable: 1
   # If the shared store is unwritable, no replica is ready. That must not block node drains.
@@ -68,7 +68,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 automountServiceAccountToken: false
 ---
 # Source: arc-monitor/templates/configmap.yaml
@@ -80,7 +80,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
   annotations:
     arc-monitor/access: values
 data:
@@ -133,7 +133,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   # Generated from deploy/state-rbac.yaml by 'make generate'. Do not edit.
   - apiGroups: ['']
@@ -153,7 +153,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -172,7 +172,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -191,7 +191,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   type: ClusterIP
   selector:
@@ -210,7 +210,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   replicas: 2
   revisionHistoryLimit: 10
@@ -246,7 +246,7 @@ spec:
       containers:
         - name: arc-monitor
           args: [run]
-          image: "registry.example/arc-monitor:0.5.0"
+          image: "registry.example/arc-monitor:0.6.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: ARC_MONITOR_CONFIG, value: /etc/arc-monitor/config/config.yaml}

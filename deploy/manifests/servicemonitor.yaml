@@ -9,7 +9,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     release: kube-prometheus-stack
 spec:
   selector:

@@ -17,7 +17,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 automountServiceAccountToken: false
 ---
 # Source: arc-monitor/templates/configmap.yaml
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
   annotations:
     arc-monitor/access: local
 data:
@@ -81,7 +81,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   type: ClusterIP
   selector:
@@ -100,7 +100,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   replicas: 1
   revisionHistoryLimit: 10
@@ -135,7 +135,7 @@ spec:
       containers:
         - name: arc-monitor
           args: [run]
-          image: "registry.example/arc-monitor:0.5.0"
+          image: "registry.example/arc-monitor:0.6.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: ARC_MONITOR_CONFIG, value: /etc/arc-monitor/config/config.yaml}
