@@ -40,6 +40,7 @@ SCRAPE: Final = "500ms"
 RECEIVERS: Final = ("/slack", "/v2/enqueue", "/webhook")
 CONNECTION: Final = "acme"
 LEFT_OUT: Final = f'increase(arc_monitor_poll_skipped_total{{target="cluster/{HOME}"}}[5s]) > 0'
+NO_BACKLOG: Final = "max(arc_monitor_oldest_queued_job_age_seconds) < 2"
 SECRET: Final = "planted0hook0secret"
 EXTERNAL: Final = {"prometheus": "monitoring/main"}
 """What Prometheus adds to its alerts, as the Prometheus operator configures it, and the daemon to those it pushes."""
@@ -224,6 +225,10 @@ async def incident(stage: Stage, narrator: Narrator, monitoring: MonitoringStack
 
 async def blind(stage: Stage, narrator: Narrator, monitoring: MonitoringStack) -> None:
     """Make all clusters unreachable. Jobs still run, so expect one ticket that points at the monitor itself."""
+    # At this speed the daemon runs out of requests for GitHub's queue, and then keeps its last reading for a while.
+    # If that has the backlog of the incident before, jobs seem to be late, which would be a reason to page.
+    no_backlog = functools.partial(monitoring.prometheus.query, NO_BACKLOG)
+    await asyncio.to_thread(until, no_backlog, "the backlog is gone", monitoring.diagnostics, 2 * TIMEOUT)
     narrator.act(BLIND)
     before = len(monitoring.box.came["/both/page"])
     stage.world.faults.start("api_slow", cluster=HOME, seconds=2.5)
