@@ -1,4 +1,4 @@
-"""The story that the tests in this folder share. It takes about eight minutes, so it is played once."""
+"""The story that the tests in this folder share. It takes several minutes, so it is played once."""
 
 from collections.abc import Iterator
 
