@@ -129,6 +129,11 @@ class KeptTally:
     recent: tuple[Kept, ...] = ()
     usual: tuple[Kept, ...] = ()
 
+    def moved_back(self, seconds: int) -> "KeptTally":
+        """Return the same counts, with each part that many seconds earlier."""
+        recent, usual = (tuple((at - seconds, *rest) for at, *rest in parts) for parts in (self.recent, self.usual))
+        return KeptTally(recent, usual)
+
 
 def _kept(at: float, counts: JobCounts) -> Kept:
     numbers = [counts.started, counts.succeeded, counts.failed, round(counts.failed_seconds), *counts.waits]
@@ -224,6 +229,17 @@ class Ledger:
     shared_queue: tuple[int, ...] = ()
     replaced_at: float = 0.0
     stalled_at: float = 0.0
+
+    def moved_back(self, seconds: int) -> "Ledger":
+        """Return the ledger with all its times that many seconds earlier. None and 0.0 mean "never", and stay."""
+        return Ledger(
+            self.started_at and self.started_at - seconds,
+            self.jobs.moved_back(seconds),
+            self.listed.moved_back(seconds),
+            tuple(at - seconds for at in self.shared_queue),
+            self.replaced_at and self.replaced_at - seconds,
+            self.stalled_at and self.stalled_at - seconds,
+        )
 
 
 NO_LEDGER: Final = Ledger()

@@ -272,11 +272,22 @@ def with_gap(last_day: Mapping[str, Sequence[Stretch]], stored_at: float, now: f
     return {pool: (*stretches, *gap) for pool, stretches in last_day.items() if stretches}
 
 
+def not_in_the_future(ledgers: Mapping[str, Ledger], stored_at: float, now: float) -> Mapping[str, Ledger]:
+    """Return stored ledgers. If they are from a machine whose clock was ahead, they count as stored just now.
+
+    Otherwise a job would seem to have started a moment ago until this clock has caught up, and would hide any stall.
+    """
+    ahead = int(stored_at - now)
+    return {name: ledger.moved_back(ahead) for name, ledger in ledgers.items()} if ahead > 0 else ledgers
+
+
 def read_back(document: bytes, now: float) -> EarlierStatus:
     """Return the learned data in a compressed status document of any process; nothing if it is unreadable."""
     found = _unpacked(document, _decoder)
     if found is None:
         return EarlierStatus()
+    members = (member for pool in found.pools for member in pool.members)
+    ledgers = {member.name: member.flow for member in members if member.flow is not None and member.flow != NO_LEDGER}
     return EarlierStatus(
         last_day=with_gap({pool.name: pool.last_day for pool in found.pools}, found.at, now),
         starts={
@@ -285,12 +296,7 @@ def read_back(document: bytes, now: float) -> EarlierStatus:
             for member in pool.members
             if member.starts is not None
         },
-        ledgers={
-            member.name: member.flow
-            for pool in found.pools
-            for member in pool.members
-            if member.flow is not None and member.flow != NO_LEDGER
-        },
+        ledgers=not_in_the_future(ledgers, found.at, now),
     )
 
 

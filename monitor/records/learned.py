@@ -13,7 +13,7 @@ from monitor.model.flow import NO_LEDGER, Ledger, StartTimes
 from monitor.model.ports import Store
 from monitor.model.status import Status, Stretch
 from monitor.records.archive import LARGEST
-from monitor.records.history import EarlierStatus, read_back, with_gap
+from monitor.records.history import EarlierStatus, not_in_the_future, read_back, with_gap
 
 log = structlog.get_logger(__name__)
 
@@ -104,4 +104,5 @@ def _unpacked(data: bytes, now: float) -> EarlierStatus:
     except (zlib.error, ValueError, msgspec.DecodeError) as error:
         raise Permanent(f"the stored part is damaged: {error}") from None
     starts = {name: StartTimes(*values) for name, values in part.starts.items()}
-    return EarlierStatus(with_gap(part.last_day, part.at, now), starts, part.ledgers)
+    ledgers = not_in_the_future(part.ledgers, part.at, now)
+    return EarlierStatus(with_gap(part.last_day, part.at, now), starts, ledgers)
