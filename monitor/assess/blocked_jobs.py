@@ -73,20 +73,31 @@ def with_unregistered_label(view: View, member: MemberView) -> list[BlockedJobs]
     """Return the jobs that ask for a label which an open member has in its cluster, and GitHub does not know.
 
     The Actions service lists the registered labels. Without it, a label is suspected if no job with it has ever started
-    there while newer jobs without it do.
+    there while newer jobs without it do, and the jobs can't be stuck in another member.
     """
     registered, written, found = member.served.labels, member.memory.labels or frozenset(), []
     for kind in kinds_of(member) if member.gate is GateState.OPEN else ():
         labels = tuple(label for label in kind.labels if label in written and label not in (registered or ()))
-        others = (other for other in view.pools[member.pool.name] if other.name in kind.members)
+        others = [other for other in view.pools[member.pool.name] if other.name in kind.members]
         proven = any(other.gate is GateState.OPEN and other.name not in kind.untried for other in others)
         if member.name not in kind.untried or not labels or proven:
             continue
-        overtaken_at = math.inf if registered is not None else view.memory.flows[member.name].overtaken_at
-        jobs = kind.jobs.between(-math.inf, overtaken_at - DISORDER)
+        jobs = kind.jobs
+        if registered is None:
+            begin = max((_may_hold_jobs_until(view, other) for other in others if other is not member), default=0.0)
+            jobs = jobs.between(begin, view.memory.flows[member.name].overtaken_at - DISORDER)
         if jobs.oldest_at is not None and view.now - jobs.oldest_at >= member.learned.queue_age:
             found.append(BlockedJobs(jobs, labels, certain=registered is not None))
     return found
+
+
+def _may_hold_jobs_until(view: View, member: MemberView) -> float:
+    """Return up to which time queued jobs may have been assigned to a member that doesn't start them; 0.0 if none."""
+    if view.service[member.name] in KEEPS_UP:
+        return 0.0
+    if member.gate is GateState.SHUT:
+        return (view.memory.flows[member.name].moved_at or 0.0) + DISORDER
+    return math.inf
 
 
 def blocked_since(view: View, member: MemberView) -> tuple[float, ...]:

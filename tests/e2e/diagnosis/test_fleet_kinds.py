@@ -113,6 +113,21 @@ async def test_label_that_jobs_have_started_with_is_not_blamed_for_a_ghost(site)
     assert "have the label" not in site.text
 
 
+async def test_label_is_not_blamed_for_a_job_that_is_stuck_in_another_cluster(site):
+    def install(name):
+        site.group(name)
+        site.install(site.world.add_cluster(name), f"linux-{name}", name, scale_set_labels=("linux",))
+        site.wait(MINUTE)
+
+    install("north")
+    site.world.faults.start("runners_pending", cluster="north")
+    site.job("linux")
+    site.wait(MINUTE)
+    install("south")
+    site.jobs("linux-south", every=60, lasts=90)
+    assert set(await site.daemon(8 * MINUTE)) == {("RunnersPending", "linux@north")}
+
+
 @pytest.mark.parametrize("groups", [("north", "south"), ("ci", "ci")], ids=["a group each", "one group"])
 async def test_scale_sets_with_a_common_label_are_one_pool(site, groups):
     for group in set(groups):
