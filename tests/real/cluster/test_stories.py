@@ -196,7 +196,9 @@ def test_job_log_has_a_finished_an_evicted_and_a_very_short_job(here: Installed)
     assert [rows[0]["runner_seconds"], rows[2]["runner_seconds"]] == pytest.approx([20, 1], abs=2)
     for row in rows:
         assert (row["repository"], row["cluster"], row["node"]) == ("acme/web", "here", "node-1")
-        assert row["runner_at"] <= row["node_at"] <= row["container_at"] <= row["started_at"] <= row["ended_at"]
+        assert row["runner_at"] <= row["node_at"] <= row["container_at"]
+        # The start is by GitHub's clock, and clocks can be compared only to the second.
+        assert row["container_at"] - 1 <= row["started_at"] <= row["ended_at"]
     assert rows[1]["runner"] == pod
     assert pod in here.arc_monitor("history", "--jobs", "--outcome", "lost", "-o", "json").stdout
 
