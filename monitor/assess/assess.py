@@ -11,7 +11,7 @@ from monitor.assess.evidence import reported_flow
 from monitor.assess.flow import with_flows
 from monitor.assess.gap_findings import inquiries, with_gaps
 from monitor.assess.gates import variable_state
-from monitor.assess.grading import capped, graded
+from monitor.assess.grading import capped, graded, raised
 from monitor.assess.logged_failures import SIGHTING, logged_failures
 from monitor.assess.matching import Matches, matches
 from monitor.assess.memory import Memory
@@ -178,7 +178,7 @@ def _diagnose(view: View) -> tuple[View, Mapping[str, Response]]:
         findings += graded(_with_findings(view, findings + second), responses, second)
 
     all_graded = _with_findings(view, findings) if second else first_graded
-    findings = with_gaps(all_graded, [capped(all_graded, finding) for finding in findings])
+    findings = with_gaps(all_graded, [capped(all_graded, raised(all_graded, finding)) for finding in findings])
     diagnosed = _with_findings(view, findings)
     sightings = {(finding.subject, finding.code): _first_seen(view, finding) for finding in findings}
     return replace(diagnosed, memory=replace(view.memory, sightings=sightings)), responses
