@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Sequence
 
+from monitor.model.flow import Flow
 from monitor.model.member_name import member_name
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import Service
@@ -11,6 +12,9 @@ from monitor.model.text import quoted
 
 OVERDUE_AFTER = 600.0
 """Seconds from the first cancellation until the new attempt should have started."""
+
+SEEN_WITHIN = 120.0
+"""Seconds after a queue has emptied in which the start of its last job is read from GitHub."""
 
 
 def by_pool(status: Status, *, overdue: bool = False) -> dict[str, list[OwedRun]]:
@@ -50,4 +54,10 @@ def _has_queue(run: RescuedRun, status: Status) -> bool:
     flows = (
         status.assessment.flows.get(member_name(state.pool, cluster)) for state in states for cluster in state.open
     )
-    return any(flow.waiting and flow.service in {Service.FULL, Service.SLOW} for flow in flows if flow is not None)
+    return any(_is_or_was_just_behind(flow, status.at) for flow in flows if flow is not None)
+
+
+def _is_or_was_just_behind(flow: Flow, now: float) -> bool:
+    if flow.kept_up_since is not None:
+        return now - flow.kept_up_since < SEEN_WITHIN
+    return bool(flow.waiting) and flow.service in {Service.FULL, Service.SLOW}
