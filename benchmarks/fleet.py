@@ -54,7 +54,7 @@ def build(workload: str) -> World:
 
 def _about(world: World) -> dict[str, float]:
     pods = [pod for cluster in world.clusters.values() for pod in cluster.list("pods")]
-    listeners = [pod for pod in pods if pod["metadata"]["namespace"] == CONTROLLER_NAMESPACE]
+    listeners = [pod for pod in pods if pod["metadata"]["name"].endswith("-listener")]
     length = sum(len(json.dumps(pod, separators=(",", ":"))) for pod in pods[:: max(1, len(pods) // 100)])
     return {"listeners": len(listeners), "pods": len(pods), "bytes": length / len(pods[:: max(1, len(pods) // 100)])}
 
